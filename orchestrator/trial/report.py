@@ -24,6 +24,9 @@ class Outcome(enum.StrEnum):
     """The program did not start or exited unexpectedly, so it neither passed nor failed."""
 
 
+EXERCISE_MISSING: Final = "an exercise is missing"
+"""The ``detail`` of a part that needs an exercise which has no answer."""
+
 _LABELS: Final = {
     Outcome.KEPT: "passed",
     Outcome.BROKEN: "FAILED",
@@ -75,6 +78,11 @@ class PartResult:
     hint: str = ""
     output_file: Path | None = None
     call: FailedCall | None = field(default=None, kw_only=True)
+
+    @property
+    def lacks_answer(self) -> bool:
+        """Whether the only problem is an exercise that is not answered."""
+        return self.detail == EXERCISE_MISSING
 
     @property
     def _label(self) -> str:
@@ -184,6 +192,8 @@ class Report:
             verdict = f"No verdict: required parts were not checked: {', '.join(self.missed)}."
         elif self.outcome is Outcome.NOT_CHECKED and len(decisive) < len(self.results):
             verdict = "No verdict: some parts could not be checked."
+        elif decisive and all(result.lacks_answer for result in decisive):
+            verdict = "No verdict: an exercise has no answer yet."
         elif any(result.detail == "endless loop" for result in decisive):
             verdict = "No verdict: the code has an endless loop."
         if not self.restarts:

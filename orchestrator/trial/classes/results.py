@@ -40,6 +40,11 @@ class ExerciseResult(ClassResult):
     """The line and the error of each statement of the file that was skipped."""
 
     @property
+    def lacks_answer(self) -> bool:
+        """Whether this exercise is not answered."""
+        return self.grade is Grade.MISSING
+
+    @property
     def _label(self) -> str:
         return self.grade.label
 

@@ -26,7 +26,7 @@ from orchestrator.trial.classes.results import (
 )
 from orchestrator.trial.classes.shared_checks import check_rules
 from orchestrator.trial.classes.user_errors import error_result
-from orchestrator.trial.report import Outcome, PartResult
+from orchestrator.trial.report import EXERCISE_MISSING, Outcome, PartResult
 from orchestrator.utils.errors import LabError
 from paxos.grading.attribution import checker_error
 from paxos.grading.exercises.missing import missing_text
@@ -119,7 +119,7 @@ def _checked(
         if not (missing and is_last) or launcher.is_last(result):
             return result
     sentence = missing_text(missing, guard.path.name)
-    return PartResult(Outcome.UNUSABLE, "an exercise is missing", sentence=sentence)
+    return PartResult(Outcome.UNUSABLE, EXERCISE_MISSING, sentence=sentence)
 
 
 def _watch(guard: Guard, limit_s: float, stack: int) -> None:

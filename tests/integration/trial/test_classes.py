@@ -394,6 +394,14 @@ def test_written_exercises_are_tested_and_empty_ones_are_reported(lab, tmp_path,
     assert "".join(named) == ("" if "broken" in outcomes else "2345" if answer else "12345")
 
 
+@pytest.mark.parametrize("part", ["exercise.on_prepare", "class.rules"])
+def test_untouched_exercise_is_the_reason_for_no_verdict(lab, part):
+    assert lab("try", "--skeleton", "classes", "mine").returncode == 0
+    done = lab("try", "--only", part, "mine/my_paxos.py")
+    assert done.returncode == 2
+    assert done.stdout.splitlines()[-1] == "No verdict: an exercise has no answer yet."
+
+
 def rules_result(folder, source):
     (folder / "mine.py").write_text(source)
     return check_rules(Roles(**Guard(folder / "mine.py").load()))
