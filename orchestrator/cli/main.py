@@ -123,7 +123,11 @@ def broken(detail: int, *, as_json: bool, protocol: str = "single") -> None:
     "slot such as slot:3, or 'all'.",
 )
 @click.option(
-    "-v", "--verbose", is_flag=True, help="Also list the situations that did not occur in the run."
+    "-v",
+    "--verbose",
+    is_flag=True,
+    help="Also list the situations that did not occur in the run, "
+    "and the details of the comparison with the protocol code.",
 )
 @JSON
 def check(path: tuple[Path, ...], why: str | None, *, as_json: bool, verbose: bool = False) -> None:
@@ -134,6 +138,8 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool, verbose: bo
     Maelstrom or Jepsen, which is checked for linearizability.
 
     For one part of a long live run, the last line and the exit code are those of the whole run.
+
+    See docs/explanation/checker.md.
     """
     with Loading():
         from orchestrator.cli.commands.check.command import run_check

@@ -9,6 +9,7 @@ from rich.table import Column, Table
 from rich.text import Text
 
 from orchestrator.console.layout import new_table, paragraph, show_table, whole
+from orchestrator.console.verdict_report import details_text
 from orchestrator.results.metrics import Figures
 from orchestrator.results.stopped import StoppedResult
 from orchestrator.results.store import SAFETY
@@ -98,7 +99,9 @@ def show_verdict(
     verdict = result.verdict
     style = _STYLES[verdict.verdict]
     if in_full:
-        whole(console, verdict.as_text(width=console.width), style)
+        details = details_text(verdict, "in verdict.json", console.width, is_verbose=False)
+        whole(console, f"{details}\n", style)
+        paragraph(console, verdict.sentence(), style)
     else:
         evidence = verdict.breaches_text(1, width=console.width)
         # A violation that has no name of its own is headed by the first sentence of its evidence.

@@ -9,18 +9,21 @@ import contextlib
 import json
 import shlex
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import asdict, dataclass, field, replace
 from functools import partial
 from typing import Any, Final
 
 import click
 from rich.console import Console
-from rich.table import Table
-from rich.text import Text
 
 from orchestrator.console.console import make_console
 from orchestrator.console.layout import paragraph
+from orchestrator.console.rule_words import (
+    demand_text,
+    pages_sentence,
+    violation_sentence,
+)
 from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
 from orchestrator.harness.variants import implementation_of
@@ -29,13 +32,15 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.signals import interruptible
 from orchestrator.verification.explore_output import (
-    STYLES,
+    GUIDE,
     cost_since,
     early_end_text,
     exit_code,
     explain_untested,
     hanging,
     search_in_workers,
+    show_properties,
+    show_result,
     shown_verdicts,
     with_progress,
 )
@@ -61,6 +66,10 @@ MESSAGES: Final = "messages"
 """The name of the message-set model of ``Paxos.tla``, which has its own search."""
 _DEFAULT_MODELS: Final = ("disk", "textbook", "restart")
 """``restart`` is last, because a counterexample with two nodes cannot be replayed."""
+_DEMANDS: Final = explorer.TITLES | {name: demand_text(name) for name in explorer.ALWAYS}
+_NODE_MODEL_WORDS: Final = {"violated": "broken", "not found": "unknown", "reached": "seen"}
+"""The verdicts of the message-set model, in the words of all other models."""
+_PAGES: Final = pages_sentence("single", GUIDE)
 _MAX_UNREDUCED_STATES: Final = 5_000_000
 """The most states to search without the reduction. The whole of such a model would be too large."""
 
@@ -128,37 +137,53 @@ def _run_default() -> int:
     under_test = protocol_under_test(implementation_of(None))
     count = len(_DEFAULT_MODELS)
     paragraph(console, f"Checking every interleaving of {BUILT_IN} in {count} models.", "bold")
+    passed = {}
     undecided = []
     for name in _DEFAULT_MODELS:
         model = explorer.MODELS[name]
-        hanging(console, f"  {name:<10}", model.bounds)
         search = Search(
             model, under_test, "", LIMIT, explorer.ALWAYS, as_json=False, falls_back=True
         )
-        with with_progress(quiet=False) as progress:
+        with with_progress(name, quiet=False) as progress:
             explored = _search(search, progress)
         if not exit_code(explored.verdicts):
-            counts = f"{explored.distinct:,} states in {explored.progress.seconds:.1f} s: "
-            console.print(Text.assemble(" " * 12, counts, ("no violation", STYLES["holds"])))
+            passed[name] = f"{explored.distinct:,} states in {explored.progress.seconds:.1f} s"
             continue
+        paragraph(console, f"In the model {name}, with {model.bounds}:")
         code = _report(search, explored, {})
         if code == 1 or explored.ended is explorer.Ended.STOPPED:
+            _show_passed(console, passed)
             return code
         undecided.append(name)
     if undecided:
+        _show_passed(console, passed)
         paragraph(console, f"Not checked: {', '.join(undecided)}.", "bold yellow")
         return 3
-    paragraph(console, "Reached: a value is chosen, every node learns it, two proposers compete.")
     paragraph(
-        console, "Within these bounds, all rules hold: R1 to R7, agreement, validity.", "bold green"
+        console,
+        "Safety held in every run within the bounds: at most one value is chosen, only a proposed "
+        "value is chosen, and no node learns any other.",
+        "bold green",
     )
     paragraph(console, subject_sentence(BUILT_IN))
+    _show_passed(console, passed)
+    console.print()
+    paragraph(console, "Reached: a value is chosen, every node learns it, two proposers compete.")
     paragraph(
         console,
         "Not tested: a proposer's choice between two different reported proposals, which takes "
         "three ballots. To test it, run `paxos-lab fuzz`.",
     )
+    paragraph(console, f"For the rest of this report, see {GUIDE}.")
     return 0
+
+
+def _show_passed(console: Console, counts_by_model: Mapping[str, str]) -> None:
+    if counts_by_model:
+        console.print()
+    for name, counts in counts_by_model.items():
+        hanging(console, f"  {name:<10}", explorer.MODELS[name].bounds)
+        hanging(console, " " * 12, f"{counts}: no violation")
 
 
 def _print_subject(search: Search) -> None:
@@ -173,8 +198,7 @@ def _print_subject(search: Search) -> None:
 
 def _report(search: Search, explored: explorer.Explored, cost: dict[str, float]) -> int:
     console = make_console(quiet=search.as_json)
-    _show(console, explored)
-    paragraph(console, subject_sentence(subject_of(search.under_test.name)))
+    _show(console, explored, subject_of(search.under_test.name))
     replay = _play_counterexample(console, explored, search)
     if search.as_json:
         click.echo(json.dumps(_as_json(explored, search) | cost | replay))
@@ -194,21 +218,26 @@ def _report_messages(explored: messages.Explored, *, as_json: bool) -> int:
         names = "acceptors", "values", "ballots", "distinct", "generated", "depth", "complete"
         report = {name: getattr(explored, name) for name in names}
         click.echo(json.dumps({"model": MESSAGES, **report, "verdicts": explored.verdicts}))
-    paragraph(
-        console,
-        f"{explored.distinct:,} distinct states, {explored.generated:,} generated, "
-        f"depth {explored.depth}" + ("." if explored.complete else "; the search was stopped."),
-        "bold",
-    )
     # In this model, every ballot has its own proposer, and no rule is about crashes.
     untested_rules = untested(explorer.Model(2, 2, explored.values, explored.ballots))
     if explored.values > 1:
         # A single ballot may send an Accept for either value.
         untested_rules.pop("R3", None)
-    for name, verdict in shown_verdicts(explored.verdicts, untested_rules).items():
-        console.print(f"  {rule_label(name):<26} {verdict}")
-    explain_untested(console, explored.verdicts, untested_rules)
+    shown = {
+        "chosen" if name == messages.CHOSEN else name: _NODE_MODEL_WORDS.get(verdict, verdict)
+        for name, verdict in shown_verdicts(explored.verdicts, untested_rules).items()
+    }
+    violated = [name for name, verdict in shown.items() if verdict == "broken"]
+    show_result(console, shown, _DEMANDS, violation_sentence(violated) if violated else "")
     paragraph(console, subject_sentence(SPECIFICATION))
+    show_properties(console, shown, _DEMANDS)
+    explain_untested(console, explored.verdicts, untested_rules)
+    paragraph(
+        console,
+        f"{explored.distinct:,} distinct states, {explored.generated:,} generated, "
+        f"depth {explored.depth}" + ("." if explored.complete else "; the search was stopped."),
+    )
+    paragraph(console, _PAGES)
     verdicts = set(explored.verdicts.values())
     if verdicts & {"violated", "never"}:
         return 1
@@ -218,23 +247,27 @@ def _report_messages(explored: messages.Explored, *, as_json: bool) -> int:
 # The result.
 
 
-def _show(console: Console, explored: explorer.Explored) -> None:
+def _show(console: Console, explored: explorer.Explored, subject: str) -> None:
     progress = explored.progress
-    table = Table(box=None, show_header=False, pad_edge=False)
-    for name, verdict in shown_verdicts(explored.verdicts, untested(explored.model)).items():
-        trace = explored.traces.get(name)
-        steps = "" if trace is None else f"after {len(trace)} steps"
-        table.add_row(f"  {name}", explorer.TITLES[name], Text(verdict, STYLES[verdict]), steps)
-    console.print(table)
+    shown = shown_verdicts(explored.verdicts, untested(explored.model))
+    demands = dict(_DEMANDS)
+    violated = [name for name, verdict in shown.items() if verdict == "broken"]
+    violated.sort(key=lambda name: len(explored.traces[name]))
+    show_result(console, shown, demands, violation_sentence(violated) if violated else "")
+    paragraph(console, subject_sentence(subject))
+    for name, trace in explored.traces.items():
+        demands[name] += f"{': broken' if name in violated else ','} after {len(trace)} steps"
+    show_properties(console, shown, demands)
     explain_untested(console, explored.verdicts, untested(explored.model))
     rate = progress.distinct / progress.seconds if progress.seconds else 0
     paragraph(
         console,
         f"{progress.distinct:,} distinct states, {progress.generated:,} generated, depth "
         f"{progress.depth}, in {progress.seconds:.1f} s ({rate:,.0f} states/s). The protocol "
-        f"core was called {explored.call_count:,} times.",
+        f"code was called {explored.call_count:,} times.",
     )
     paragraph(console, _how_it_ended(explored))
+    paragraph(console, _PAGES)
 
 
 def _how_it_ended(explored: explorer.Explored) -> str:

@@ -1,4 +1,4 @@
-"""The output of ``explore`` that both protocols share: progress, cost and exit code."""
+"""The output of ``explore`` that both protocols share: progress, result, cost and exit code."""
 
 import contextlib
 import time
@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from rich.console import Console
+from rich.text import Text
 
 from orchestrator.console.layout import paragraph, whole
 from orchestrator.console.spinner import showing_progress
@@ -18,6 +19,7 @@ from paxos import explorer
 from paxos.explorer import messages
 from paxos.explorer.coverage import Untested
 
+GUIDE: Final = "docs/how-to/model-check.md"
 _FAILING_VERDICTS: Final = {"broken", "never"}
 _UNDECIDED: Final = "Rules without a violation so far are unknown."
 STYLES: Final = {
@@ -55,10 +57,10 @@ class _SearchWatcher:
 
 
 @contextlib.contextmanager
-def with_progress(*, quiet: bool) -> Iterator[_SearchWatcher]:
+def with_progress(model: str = "", *, quiet: bool) -> Iterator[_SearchWatcher]:
     """Yield a ``watch`` callback that shows progress, and stops the search at Ctrl-C."""
     with showing_progress("starting", quiet=quiet) as show:
-        progress = _SearchWatcher(show)
+        progress = _SearchWatcher(lambda counts: show(f"{model}, {counts}" if model else counts))
         with at_interrupt(progress.stop):
             yield progress
 
@@ -99,6 +101,49 @@ def shown_verdicts(verdicts: Mapping[str, str], untested: Mapping[str, Untested]
         for name, gap in untested.items()
         if verdicts.get(name) == "holds"
     }
+
+
+def show_result(
+    console: Console, verdicts: Mapping[str, str], demands: Mapping[str, str], violation: str = ""
+) -> None:
+    """Print what a search has shown.
+
+    Args:
+        verdicts: the result of :func:`shown_verdicts`.
+        demands: what each property demands.
+        violation: the sentence about a violation, if one was found.
+    """
+    never = [demands[name] for name, verdict in verdicts.items() if verdict == "never"]
+    if violation:
+        paragraph(console, violation, "bold red")
+    elif never:
+        text = f"Failed: no run within the bounds shows that {', or that '.join(never)}."
+        paragraph(console, f"{text} No violation of safety was found.", "bold red")
+    elif "unknown" in verdicts.values():
+        text = "Safety is unknown: no violation was found, but the search did not try every run."
+        paragraph(console, text, "bold yellow")
+    else:
+        text = "Safety held in every run within the bounds."
+        if {"not tested", "partial"} & set(verdicts.values()):
+            text += " They are too small to test every rule."
+        paragraph(console, text, "bold green")
+
+
+def show_properties(
+    console: Console, verdicts: Mapping[str, str], demands: Mapping[str, str]
+) -> None:
+    """Print a row for each property, with its verdict and what it demands."""
+    name_width = max(map(len, verdicts))
+    verdict_width = max(map(len, verdicts.values()))
+    console.print()
+    for name, verdict in verdicts.items():
+        head = f"  {name:<{name_width}}  {verdict:<{verdict_width}}  "
+        demand = demands[name][0].upper() + demands[name][1:]
+        indent = " " * min(len(head), console.width // 2)
+        row = Text("\n".join(wrapped(demand, console.width, head, indent)))
+        row.stylize(STYLES[verdict], name_width + 2, len(head))
+        console.print(row, soft_wrap=True)
+    console.print()
 
 
 def explain_untested(

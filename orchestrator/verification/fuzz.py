@@ -6,6 +6,7 @@ Shrinking simplifies a failing plan for as long as it still fails.
 The parts that differ by protocol are in ``single_fuzz`` and ``multi.fuzz``.
 """
 
+from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final, Protocol
@@ -15,13 +16,15 @@ from rich.console import Console
 
 from orchestrator.console.console import make_console
 from orchestrator.console.layout import paragraph, whole
+from orchestrator.console.rule_words import pages_sentence, violation_sentence
 from orchestrator.harness.variants import MOST_SEED, new_seed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.option_hints import option
 from orchestrator.utils.paths import LabPaths
 from orchestrator.verification.fuzz_batches import FuzzOrder, FuzzResult, fuzz
-from orchestrator.verification.fuzz_output import progress_bar, repeat_command, result_json
+from orchestrator.verification.fuzz_output import GUIDE, progress_bar, repeat_command, result_json
+from paxos.checker.multi.summary import counted
 from paxos.events.subject import subject_of, subject_sentence
 from paxos.simulator.seed_loop import Tally
 
@@ -62,20 +65,23 @@ class Fuzzer[Outcome](Protocol):
     def describe(self, failure: Outcome) -> str:
         """Complete the sentence "Seed N ..." for a failing seed."""
 
+    def violated_rules(self, failure: Outcome) -> Sequence[str]:
+        """Return the safety rules that a failing seed violates, in the order of the violations."""
+
     def shrink_and_save(self, console: Console, failure: Outcome) -> SavedFailure:
         """Shrink a failing plan, and save its run."""
 
     def json_fields(self, tally: Tally, /) -> dict[str, Any]:
         """Return the protocol's own fields of ``--json``."""
 
-    def print_tally(self, console: Console, result: FuzzResult) -> None:
+    def print_tally(self, console: Console, tally: Tally) -> None:
         """Print what the seeds reached, and what they left unchecked."""
 
     def why_inconclusive(self, tally: Tally) -> str | None:
         """Return why a run without a failure does not pass, or ``None`` if it does."""
 
     def what_held(self) -> str:
-        """Return what a run that passes has shown."""
+        """Return what a run that passes has shown about progress."""
 
 
 def run_fuzz[Outcome](order: FuzzOrder, fuzzer: Fuzzer[Outcome], *, as_json: bool) -> int:
@@ -90,18 +96,17 @@ def run_fuzz[Outcome](order: FuzzOrder, fuzzer: Fuzzer[Outcome], *, as_json: boo
     failure = None
     if result.seed is not None:
         outcome = fuzzer.run_seed(result.seed)
+        if rules := fuzzer.violated_rules(outcome):
+            paragraph(output, violation_sentence(rules), "bold red")
         paragraph(output, f"Seed {result.seed} {fuzzer.describe(outcome)}.", "bold red")
         failure = fuzzer.shrink_and_save(console, outcome)
     if as_json:
         report = result_json(result) | fuzzer.json_fields(result.tally)
         click.echo(indented(report | {"found": failure and failure.found}))
+    elif failure is None:
+        _print_no_failure(console, order, fuzzer, result)
     else:
-        _print_speed(console, result)
-        fuzzer.print_tally(console, result)
-        if failure is None:
-            _print_no_failure(console, order, fuzzer, result.tally)
-        else:
-            _print_failure(console, order, failure)
+        _print_failure(console, order, failure, result)
     if failure is not None:
         return 1
     if result.interrupted:
@@ -120,24 +125,36 @@ def _print_speed(console: Console, result: FuzzResult) -> None:
 
 
 def _print_no_failure[Outcome](
-    console: Console, order: FuzzOrder, fuzzer: Fuzzer[Outcome], tally: Tally
+    console: Console, order: FuzzOrder, fuzzer: Fuzzer[Outcome], result: FuzzResult
 ) -> None:
+    tally = result.tally
+    if result.interrupted:
+        paragraph(console, "Interrupted: the results so far are shown.", "yellow")
     if reason := fuzzer.why_inconclusive(tally):
         paragraph(console, f"Inconclusive: {reason}", "yellow")
     else:
-        text = f"Nothing found in {tally.seed_count:,} seeds: {fuzzer.what_held()}"
+        runs = counted(tally.seed_count, "random run")
+        text = f"Safety held in {runs}, one for each seed. {fuzzer.what_held()}"
         paragraph(console, text, "bold green")
     paragraph(console, subject_sentence(subject_of(order.variant, order.classes)))
+    console.print()
+    _print_speed(console, result)
+    fuzzer.print_tally(console, tally)
+    console.print()
+    paragraph(console, f"For the rest of this report, see {GUIDE}.")
     whole(console, f"Again: {repeat_command(order, tally.seed_count)}")
 
 
-def _print_failure(console: Console, order: FuzzOrder, failure: SavedFailure) -> None:
+def _print_failure(
+    console: Console, order: FuzzOrder, failure: SavedFailure, result: FuzzResult
+) -> None:
     found = failure.found
+    paragraph(console, subject_sentence(subject_of(order.variant, order.classes)))
     console.print()
     paragraph(
         console,
-        f"Shrunk from {found['commands_before']} commands to {found['commands']} after trying "
-        f"{found['plans_tried']} plans. {failure.steps_title}:",
+        f"The run was shortened from {found['commands_before']} requests and faults to "
+        f"{found['commands']}, in {found['plans_tried']} tries. {failure.steps_title}:",
         "bold",
     )
     if failure.setup:
@@ -148,10 +165,11 @@ def _print_failure(console: Console, order: FuzzOrder, failure: SavedFailure) ->
     console.print(failure.evidence, soft_wrap=True, style="red")
     if failure.difference:
         console.print(failure.difference, style="red")
-    paragraph(console, subject_sentence(subject_of(order.variant, order.classes)))
     console.print()
     if failure.warning:
         paragraph(console, failure.warning)
+    _print_speed(console, result)
+    paragraph(console, pages_sentence(order.protocol, GUIDE))
     paragraph(console, f"Log: {LabPaths.shown(Path(found['folder']))}")
     whole(console, f"Again: {failure.repeat}")
 

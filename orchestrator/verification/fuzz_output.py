@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from typing import Any
+from typing import Any, Final
 
 from rich.console import Console
 from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn
@@ -11,6 +11,8 @@ from orchestrator.console.spinner import showing_progress
 from orchestrator.utils.repeat_hints import command_to_repeat
 from orchestrator.verification.fuzz_batches import FuzzOrder, FuzzResult
 from paxos.simulator.fuzz import LIVENESS_S
+
+GUIDE: Final = "docs/how-to/fuzz.md"
 
 
 @contextmanager

@@ -15,8 +15,9 @@ from orchestrator.scenarios.files import write_scenario
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.repeat_hints import command_to_repeat
 from orchestrator.verification.fuzz import SavedFailure, run_fuzz
-from orchestrator.verification.fuzz_batches import FuzzOrder, FuzzResult
+from orchestrator.verification.fuzz_batches import FuzzOrder
 from orchestrator.verification.fuzz_output import shrinking
+from paxos.checker import Verdict
 from paxos.events.rules import rule_label
 from paxos.scenario import parse
 from paxos.simulator.fuzz import LIVENESS_S, SOMETIMES, Outcome, run_seed
@@ -84,6 +85,9 @@ class _SingleFuzzer:
             )
         return f"violates {rule_label(str(failure.rule))}"
 
+    def violated_rules(self, failure: Outcome) -> list[str]:
+        return [violation.rule for violation in failure.verdict.violations]
+
     def shrink_and_save(self, console: Console, failure: Outcome) -> SavedFailure:
         classes = self.order.classes
         is_stalled = classes is not None and failure.rule == LIVENESS
@@ -114,7 +118,8 @@ class _SingleFuzzer:
         options = {"world": "sim", "seed": minimal.plan.seed, "classes": classes and classes.path}
         return SavedFailure(
             found=found,
-            evidence=found["evidence"],
+            # The rest of the verdict is in the run directory and in --json.
+            evidence=_first_violation(minimal).breaches_text() or found["evidence"],
             repeat=command_to_repeat(["scenario", LabPaths.shown(path)], options),
             warning="" if found["reproduces"] else _NOT_REPRODUCED,
         )
@@ -122,10 +127,9 @@ class _SingleFuzzer:
     def json_fields(self, _tally: Tally) -> dict[str, Any]:
         return {}
 
-    def print_tally(self, console: Console, result: FuzzResult) -> None:
+    def print_tally(self, console: Console, tally: Tally) -> None:
         order = self.order
-        tally = result.tally
-        for situation in tally.facts:
+        for situation in filter(tally.seen.__getitem__, tally.facts):
             label = _COVERAGE_LABELS.get(situation, situation)
             console.print(f"  {label:<42} in {tally.seen[situation]:>9,} seeds", style="dim")
         if tally.slowest_s:
@@ -142,8 +146,6 @@ class _SingleFuzzer:
                 ", unless your code never does that" if order.classes else ""
             )
             paragraph(console, f"Not seen in any seed: {unseen}. {advice}.", "yellow")
-        if result.interrupted:
-            paragraph(console, "Interrupted: the results so far are shown.", "yellow")
         if tally.unknown_count:
             paragraph(console, f"Not completely checked: {tally.unknown_count} seeds.", "yellow")
             if order.classes is not None and requests_without_nack(order.classes):
@@ -163,7 +165,7 @@ class _SingleFuzzer:
 
     def what_held(self) -> str:
         text = (
-            "safety held. Whenever a client proposed after the faults were healed, every running "
+            "Whenever a client proposed after the faults were healed, every running "
             "node learned a value in time."
         )
         if quorums := self.order.quorums:
@@ -173,10 +175,11 @@ class _SingleFuzzer:
 
 def _evidence(outcome: Outcome) -> str:
     """Return the verdict as text with only its first violation, or "" if there is none."""
-    verdict = outcome.verdict
-    if not verdict.violations:
-        return ""
-    return replace(verdict, violations=verdict.violations[:1]).as_text()
+    return _first_violation(outcome).as_text() if outcome.verdict.violations else ""
+
+
+def _first_violation(outcome: Outcome) -> Verdict:
+    return replace(outcome.verdict, violations=outcome.verdict.violations[:1])
 
 
 def _step_text(step: dict[str, Any]) -> str:

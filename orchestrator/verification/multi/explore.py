@@ -12,7 +12,6 @@ from typing import Any, Final
 
 import click
 from rich.console import Console
-from rich.table import Table
 from rich.text import Text
 
 from orchestrator.console.console import make_console
@@ -26,6 +25,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.signals import interruptible
 from orchestrator.verification.explore_output import (
+    GUIDE,
     STYLES,
     cost_since,
     early_end_text,
@@ -33,6 +33,8 @@ from orchestrator.verification.explore_output import (
     explain_untested,
     hanging,
     search_in_workers,
+    show_properties,
+    show_result,
     shown_verdicts,
     with_progress,
 )
@@ -57,6 +59,13 @@ _SEED: Final = 1
 
 _Searched = tuple[Explored, dict[str, float]]
 """The result of a search, and its CPU time and memory."""
+
+_VIOLATIONS: Final = {
+    "agreement": "Safety was violated: a slot had two values, or two stores differed after it.",
+    "writes": "Safety was violated: a write ran twice, was lost, or got a wrong reply.",
+    "reads": "Safety was violated: a read did not return what the writes before it demand.",
+    "invariants": "Failed: the protocol code broke one of its invariants, or raised an exception.",
+}
 
 
 @dataclass(frozen=True, slots=True)
@@ -101,12 +110,13 @@ def run_multi_explore(names: Sequence[str], options: MultiExploreOptions) -> int
     count = f"{len(models)} models" if models[1:] else f"the model {models[0].name}"
     paragraph(console, f"Checking every interleaving of {subject} in {count}.", "bold")
     reached: set[str] = set()
+    passed_rows = []
     with contextlib.closing(_searches(models, options)) as searches:
         for explored, cost in searches:
             codes.append(exit_code(explored.verdicts))
             reached.update(explored.reached)
             if is_default and not codes[-1]:
-                _show_row(console, explored)
+                passed_rows.append(_passed_row(explored))
             else:
                 _show(console, explored)
             replay = _report_counterexample(console, explored, options)
@@ -114,18 +124,22 @@ def run_multi_explore(names: Sequence[str], options: MultiExploreOptions) -> int
                 click.echo(json.dumps(_as_json(explored, options) | cost | replay))
             if explored.ended is Ended.STOPPED or (is_default and codes[-1] == 1):
                 break
+    has_passed = is_default and not any(codes)
+    if has_passed:
+        text = f"Safety held in every run within the bounds: {'; '.join(ALWAYS.values())}."
+        paragraph(console, text, "bold green")
+    if passed_rows:
+        console.print("", *passed_rows, "", sep="\n")
     if unsearched := [model.name for model in models[len(codes) :]]:
         paragraph(console, f"Not searched: {', '.join(unsearched)}.")
-    if is_default and not any(codes):
+    if has_passed:
         paragraph(
             console,
             f"Reached: {'; '.join(SOMETIMES[name] for name in SOMETIMES if name in reached)}.",
         )
-        paragraph(
-            console, f"Within these bounds, all properties hold: {', '.join(ALWAYS)}.", "bold green"
-        )
         paragraph(console, "`paxos-lab explore --protocol multi --list` shows the bounds.")
     paragraph(console, subject_sentence(subject_of(options.variant)))
+    paragraph(console, f"For the rest of this report, see {GUIDE}.")
     return 1 if 1 in codes else max(codes)
 
 
@@ -166,7 +180,7 @@ def _searches(models: Sequence[Model], options: MultiExploreOptions) -> Generato
         yield from search_in_workers(tasks, options.jobs, options.scheduler, quiet=options.as_json)
         return
     for model in models:
-        with with_progress(quiet=options.as_json) as progress:
+        with with_progress(model.name, quiet=options.as_json) as progress:
             searched = _search(model, options, progress)
         yield searched
 
@@ -180,23 +194,21 @@ def _search(model: Model, options: MultiExploreOptions, watch: Watch) -> _Search
 # The result.
 
 
-def _show_row(console: Console, explored: Explored) -> None:
+def _passed_row(explored: Explored) -> Text:
     progress = explored.progress
     counts = f"{progress.distinct:>9,} states {progress.seconds:5.1f} s"
-    console.print(
-        Text.assemble(f"  {explored.model.name:<10} {counts}  ", ("holds", STYLES["holds"]))
-    )
+    return Text.assemble(f"  {explored.model.name:<10} {counts}  ", ("holds", STYLES["holds"]))
 
 
 def _show(console: Console, explored: Explored) -> None:
     console.print()
-    paragraph(console, f"{explored.model.name}: {explored.model.bounds}.")
-    table = Table(box=None, show_header=False, pad_edge=False)
     has_read = any(request.op == "get" for request in explored.model.requests)
     untested = {} if has_read else {"reads": Untested("a get")}
-    for name, verdict in shown_verdicts(explored.verdicts, untested).items():
-        table.add_row(f"  {name}", (ALWAYS | SOMETIMES)[name], Text(verdict, STYLES[verdict]))
-    console.print(table)
+    shown = shown_verdicts(explored.verdicts, untested)
+    violation = next((_VIOLATIONS[name] for name in explored.counterexamples), "")
+    show_result(console, shown, ALWAYS | SOMETIMES, violation)
+    paragraph(console, f"The bounds of {explored.model.name}: {explored.model.bounds}.")
+    show_properties(console, shown, ALWAYS | SOMETIMES)
     explain_untested(console, explored.verdicts, untested)
     if others := [SOMETIMES[name] for name in explored.reached if name not in explored.verdicts]:
         paragraph(console, f"Also reached: {'; '.join(others)}.")
@@ -204,7 +216,7 @@ def _show(console: Console, explored: Explored) -> None:
     paragraph(
         console,
         f"{progress.distinct:,} distinct states, {progress.generated:,} generated, depth "
-        f"{progress.depth}, in {progress.seconds:.1f} s. The protocol core was called "
+        f"{progress.depth}, in {progress.seconds:.1f} s. The protocol code was called "
         f"{explored.call_count:,} times.",
     )
     if explored.ended is Ended.COMPLETE:

@@ -10,7 +10,7 @@ from orchestrator.harness.variants import implementation_of
 from orchestrator.results.writer import keep_log, new_run_name
 from orchestrator.utils.paths import LabPaths
 from orchestrator.verification.fuzz import SavedFailure, run_fuzz
-from orchestrator.verification.fuzz_batches import FuzzOrder, FuzzResult
+from orchestrator.verification.fuzz_batches import FuzzOrder
 from orchestrator.verification.fuzz_output import repeat_command, shrinking
 from paxos.events import Event
 from paxos.events.rules import rule_label
@@ -85,6 +85,9 @@ class _MultiFuzzer:
             return "fails because its log cannot be checked completely"
         return f"violates {', '.join(map(rule_label, violated_rules(failure.verdict)))}"
 
+    def violated_rules(self, failure: MultiOutcome) -> tuple[str, ...]:
+        return violated_rules(failure.verdict)
+
     def shrink_and_save(self, console: Console, failure: MultiOutcome) -> SavedFailure:
         with shrinking(console) as progress:
             minimal, run_count = shrink(failure, self.implementation, progress)
@@ -134,28 +137,27 @@ class _MultiFuzzer:
             "liveness_s": LIVENESS_S,
         }
 
-    def print_tally(self, console: Console, result: FuzzResult) -> None:
-        tally = result.tally
+    def print_tally(self, console: Console, tally: Tally) -> None:
         labels = COUNTED | COUNTED_CHANGES | COUNTED_FULL_EPOCHS
-        for name in filter(tally.facts.__contains__, (*SUMMARY, "voter_changes", "full_epochs")):
+        for name in (*SUMMARY, "voter_changes", "full_epochs"):
+            if name not in tally.facts or not tally.seen[name]:
+                continue
             label = labels[name]
             line = f"  {label:<32} {tally.totals[name]:>11,} in {tally.seen[name]:>7,} seeds"
             console.print(line, style="dim")
-        if tally.slowest_s and result.seed is None:
+        if tally.slowest_s:
             paragraph(
                 console,
                 f"After all faults were healed, the slowest node took {tally.slowest_s:.1f} s of "
                 f"virtual time to answer; the limit is {LIVENESS_S} s.",
             )
-        if tally.unseen and result.seed is None:
+        if tally.unseen:
             unseen = "; ".join(labels[name] for name in tally.unseen)
             paragraph(console, f"Not seen in any seed: {unseen}. Run more seeds.", "yellow")
         if tally.stalled_count:
             paragraph(console, f"Safe, but not live: {tally.stalled_count:,} seeds.", "yellow")
         if tally.unknown_count:
             paragraph(console, f"Not completely checked: {tally.unknown_count:,} seeds.", "yellow")
-        if result.interrupted:
-            paragraph(console, "Interrupted: the results so far are shown.", "yellow")
 
     def why_inconclusive(self, tally: Tally) -> str | None:
         if tally.seen["slots"] and not (tally.unknown_count or tally.stalled_count):
@@ -166,7 +168,7 @@ class _MultiFuzzer:
         )
 
     def what_held(self) -> str:
-        return "safety held, and the nodes answered under lasting faults and after healing."
+        return "The nodes answered under lasting faults, and after all faults were healed."
 
 
 def _describe_setup(saved: dict[str, Any]) -> str:

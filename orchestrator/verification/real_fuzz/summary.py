@@ -6,12 +6,15 @@ from typing import Any, Final
 
 from rich.console import Console
 
-from orchestrator.console.layout import whole
+from orchestrator.console.layout import paragraph, whole
+from orchestrator.console.rule_words import pages_sentence
+from orchestrator.console.verdict_report import DEPARTED_SENTENCE, result_sentences
 from orchestrator.results.latency.svg import OUTCOMES
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.wrapping import wrapped
+from orchestrator.verification.fuzz_output import GUIDE
 from orchestrator.verification.real_fuzz.draw import Round
 from orchestrator.verification.real_fuzz.options import Options
 from orchestrator.verification.real_fuzz.plan import KINDS, MULTI_KINDS, RECONFIGURE, REPLACE
@@ -137,7 +140,7 @@ class Summary:
     def save(self) -> None:
         """Write ``summary.json`` and ``summary.txt`` into the run directory."""
         text = "\n".join(
-            [*self._figures(_WIDTH), "", *self._conclusion(_WIDTH), self._repeat_hint()]
+            [*self._conclusion(_WIDTH), "", *self._figures(_WIDTH), "", self._repeat_hint()]
         )
         for name, content in (("summary.json", indented(self.as_json())), ("summary.txt", text)):
             (self.folder / name).write_text(content + "\n", encoding="utf-8")
@@ -145,8 +148,9 @@ class Summary:
     def show(self, console: Console) -> None:
         """Print the summary."""
         width = min(console.width, _WIDTH)
-        whole(console, "\n".join(["", *self._figures(width), ""]))
         whole(console, "\n".join(self._conclusion(width)), _STYLES.get(self.exit_code, "yellow"))
+        whole(console, "\n".join(["", *self._figures(width), ""]))
+        paragraph(console, pages_sentence(self.options.protocol, GUIDE))
         whole(console, f"Log: {LabPaths.shown(self.folder)}")
         whole(console, self._repeat_hint())
 
@@ -238,8 +242,30 @@ class Summary:
             verdict.breaches_text(1, width=width),
             verdict.conformance_text(width) if verdict.departed else "",
         ]
-        sentences = [f"Not checked: {uncertainty.reason}" for uncertainty in verdict.unknown[:3]]
+        results = result_sentences(verdict)
+        problems = self._problems()
+        # A run that did not pass must not begin with "Safety held".
+        sentences = results + problems if verdict.verdict == VIOLATED else problems + results
+        sentences += [f"Not checked: {uncertainty.reason}" for uncertainty in verdict.unknown[:3]]
         sentences += [f"Not checked: {omission['reason']}." for omission in verdict.not_checked]
+        sentences += [
+            f"{check['expectation'].capitalize()}."
+            for check in self.outcome.expectations
+            if check["met"]
+        ]
+        sentences.append(subject_sentence(subject_of(self.options.variant, self.options.classes)))
+        lines = [line for sentence in sentences for line in wrapped(sentence, width)]
+        return [*lines, *(f"\n{text}" for text in evidence if text)]
+
+    def _problems(self) -> list[str]:
+        """Return a sentence for each reason, other than safety, why the run does not pass."""
+        sentences = [
+            f"NOT met: {check['expectation']}: {check['evidence']}."
+            for check in self.outcome.expectations
+            if not check["met"]
+        ]
+        if self.verdict.departed:
+            sentences.append(DEPARTED_SENTENCE)
         if self._is_unchecked:
             sentences.append(
                 "This is a finding: the log of correct nodes must be checked in full, so the "
@@ -254,13 +280,7 @@ class Summary:
         elif self._lacking_kinds:
             lack = " and ".join(_MISSING_FAULT_TEXTS[kind] for kind in self._lacking_kinds)
             sentences.append(f"Inconclusive: {lack}. {typed(_MORE_FAULTS_HINT)}")
-        for check in self.outcome.expectations:
-            unmet = f"NOT met: {check['expectation']}: {check['evidence']}."
-            sentences.append(f"{check['expectation'].capitalize()}." if check["met"] else unmet)
-        sentences.append(verdict.sentence())
-        sentences.append(subject_sentence(subject_of(self.options.variant, self.options.classes)))
-        lines = [line for sentence in sentences for line in wrapped(sentence, width)]
-        return [*(text + "\n" for text in evidence if text), *lines]
+        return sentences
 
     def _repeat_hint(self) -> str:
         return f"Again: {self.options.repeat_command}"

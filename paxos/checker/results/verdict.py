@@ -139,6 +139,11 @@ class Verdict:
         return "" if self._multi is None else self._multi.headline
 
     @property
+    def anomaly(self) -> str:
+        """The name of the violation in :attr:`headline`, such as ``stale read``, if it has one."""
+        return "" if self._multi is None else self._multi.anomaly
+
+    @property
     def epochs(self) -> list[dict[str, Any]]:
         """The ``voters``, ``spares`` and ``quorum`` of each ``epoch``, if there has been a spare."""
         return [
@@ -231,26 +236,22 @@ class Verdict:
             json.dump(self.as_json(), file, ensure_ascii=False, indent=1)
             file.write("\n")
 
-    def as_text(
-        self, rest: str = "in verdict.json", width: int = _WIDTH, *, _brief: bool = False
-    ) -> str:
+    def as_text(self, rest: str = "in verdict.json", width: int = _WIDTH) -> str:
         """Format the verdict for a terminal, without colour. The summary comes last.
 
         Args:
             rest: where the reader can find the items that the text leaves out.
-            _brief: omit the situations that did not occur, and the note that Multi-Paxos has no
-                conformance replay.
         """
         parts = [
             _wrapped(self.headline, width),
             self._table(width),
-            self._unseen_text(width),
+            self.not_checked_text(width),
             self.breaches_text(rest=rest, width=width),
-            "" if _brief and self._multi is not None else self.conformance_text(width),
-            self._voters_text(width),
-            self._chosen_text(width),
-            self._coverage_text(width, with_unseen=not _brief),
-            self._uncertainties_text(rest, width),
+            self.conformance_text(width),
+            self.voters_text(width),
+            self.chosen_text(width),
+            self.coverage_text(width, with_unseen=True),
+            self.uncertainties_text(rest, width),
             _wrapped(self.sentence(), width),
         ]
         return "\n\n".join(part for part in parts if part)
@@ -280,12 +281,20 @@ class Verdict:
         """Return one clause that says whether safety held, and over which events."""
         return ("in this part of a longer run, " if self.is_part else "") + self._result_text()
 
-    def _result_text(self) -> str:
+    def scope_text(self) -> str:
+        """Return a phrase that counts what was checked, and any events that were not."""
+        return self._events_text() + self._skipped_events_text()
+
+    def _events_text(self) -> str:
         events = _counted(self.event_count, "event")
+        if self._multi is None:
+            return events
+        return f"{self._multi.scope()} and {events}{self._multi.counts_text()}"
+
+    def _result_text(self) -> str:
+        events = self._events_text()
         skipped = self._skipped_events_text()
         unseen = [name for name, rule in self.rules.items() if rule.verdict == NOT_CHECKED]
-        if self._multi is not None:
-            events = f"{self._multi.scope()} and {events}{self._multi.counts_text()}"
         if self.verdict == OK and self._multi is not None and self._multi.omissions:
             held = _counted(len(self.rules) - len(unseen), "rule")
             omitted = {rule for omission in self._multi.omissions for rule in omission.rules}
@@ -352,7 +361,8 @@ class Verdict:
             rows.append(row)
         return "\n".join(rows)
 
-    def _unseen_text(self, width: int) -> str:
+    def not_checked_text(self, width: int) -> str:
+        """Format the checks that a complete log did not allow, with the reasons."""
         if self._multi is not None or self._omissions:
             return "\n".join(
                 _wrapped(f"Not checked ({', '.join(o['rules'])}): {o['reason']}.", width, "  ")
@@ -363,7 +373,8 @@ class Verdict:
             for reason, rules in self.unchecked_rules.items()
         )
 
-    def _uncertainties_text(self, rest: str, width: int) -> str:
+    def uncertainties_text(self, rest: str, width: int) -> str:
+        """Format the first reasons why rules are unknown."""
         rows = [
             _wrapped(f"- {uncertainty.reason} ({', '.join(uncertainty.rules)})", width, "  ")
             for uncertainty in self.unknown[:_SHOWN]
@@ -390,7 +401,8 @@ class Verdict:
             rows.append(_wrapped(hint, width, "  "))
         return "\n".join(rows)
 
-    def _voters_text(self, width: int) -> str:
+    def voters_text(self, width: int) -> str:
+        """Format the voters of the latest epochs, if there has been a spare."""
         rows = []
         for epoch in self.epochs[-_SHOWN:]:
             row = f"epoch {epoch['epoch']}: voters {' '.join(epoch['voters'])}"
@@ -398,25 +410,36 @@ class Verdict:
             rows.append(_wrapped(f"{row}; a majority is {epoch['quorum']}", width, "  "))
         return "\n".join(rows)
 
-    def _chosen_text(self, width: int) -> str:
+    def chosen_text(self, width: int, *, is_spelled_out: bool = False) -> str:
+        """Format what is chosen in the first instances.
+
+        Args:
+            is_spelled_out: say which words are a name, a ballot and an event's ID, and that an
+                incomplete log may hide a chosen value.
+        """
+        named, ballot, event = ("named ", "ballot ", "event ") if is_spelled_out else ("", "", "")
         names = self.names or {}
         rows = []
         unit = "instance" if self._multi is None else "slot"
         for number, chosen in islice(self.chosen.items(), _SHOWN):
             label = f"{unit} {number if self._multi is None else slot_name(number)}"
             is_earlier = any(omission["instance"] == number for omission in self._omissions)
-            name = "from before this run" if is_earlier else names.get(number)
-            label += "" if name is None else f" ({name})"
+            if is_earlier:
+                label += " (from before this run)"
+            elif names.get(number) is not None:
+                label += f" ({named}{names[number]})"
             if chosen is None:
                 result = "the known votes form no quorum" if is_earlier else "no value is chosen"
+                if is_spelled_out and self.unknown:
+                    result = "the log shows no chosen value"
                 rows.append(f"{label}: {result}")
                 continue
             acceptors = show("acceptors", sorted(chosen.acceptances, key=node_key))
             value = (self._multi and self._multi.labels.get(number)) or show("value", chosen.value)
             rows.append(
                 _wrapped(
-                    f"{label}: {value} is chosen at {chosen.ballot}, "
-                    f"accepted by {acceptors} ({event_id_of(chosen.moment)})",
+                    f"{label}: {value} is chosen at {ballot}{chosen.ballot}, "
+                    f"accepted by {acceptors} ({event}{event_id_of(chosen.moment)})",
                     width,
                     "  ",
                 )
@@ -426,7 +449,8 @@ class Verdict:
             rows.append(f"in total: a value is chosen in {count} of {len(self.chosen)} {unit}s")
         return "\n".join(rows)
 
-    def _coverage_text(self, width: int, *, with_unseen: bool) -> str:
+    def coverage_text(self, width: int, *, with_unseen: bool) -> str:
+        """Format the situations that occurred, with their counts."""
         coverage = {COVERAGE_TEXT.get(fact, fact): count for fact, count in self.coverage.items()}
         seen = [f"{fact} ({count:,})" for fact, count in coverage.items() if count]
         unseen = [fact for fact, count in coverage.items() if not count]

@@ -225,7 +225,7 @@ def test_scenario_prints_json_and_check_exits_according_to_its_run(
     assert call("check", str(folder))[0] == 0
     code, output, _ = call("check")
     assert code == 0
-    assert output.startswith(f"Run: {folder.name}\n")
+    assert f"\nRun: {folder.name}\n" in output
     (folder / "n2.jsonl").unlink()
     code, unknown, _ = call("check", str(folder), "--json")
     assert (code, json.loads(unknown)["verdict"]) == (3, "unknown")

@@ -89,7 +89,7 @@ class TestExitCodes:
     def test_exits_1_on_violation(self, call: Call) -> None:
         result = call("explore", "--variant", "small-quorum")
         assert result.exit_code == 1, result.output
-        assert re.search(r"R5 .*broken +after 7 steps", result.output)
+        assert re.search(r"R5 +broken .*: broken after 7\s+steps", result.output)
         assert "Caught: R5 (justified learning) was violated first" in result.output
         assert "disagree" not in result.output
 

@@ -58,7 +58,8 @@ def test_clean_run_exits_0_and_prints_repeat_command(runner: CliRunner) -> None:
     lines = result.output.splitlines()
     assert lines[0] == "Seeds 1 to 20."
     assert lines[-1] == "Again: make fuzz SEEDS=1..20"
-    assert any(line.startswith("Nothing found in 20 seeds: safety held") for line in lines)
+    assert lines[1].startswith("Safety held in 20 random runs")
+    assert "docs/how-to/fuzz.md" in lines[-2]
     assert all(len(line) <= 80 for line in lines)
 
 
@@ -66,6 +67,7 @@ def test_failure_is_reported_saved_and_reproducible(runner: CliRunner) -> None:
     arguments = ["fuzz", "--seeds", "1..60", "--variant", "ignore-accepted", "--jobs", "1"]
     result = runner.invoke(app, arguments)
     assert result.exit_code == 1, result.output
+    assert result.output.splitlines()[1].startswith("Safety was violated: a proposer sent")
     assert "violates R4 (justified accept)" in result.output
     command = result.output.splitlines()[-1]
     assert command.startswith("Again: .venv/bin/paxos-lab scenario ")
@@ -90,7 +92,8 @@ def test_run_without_a_chosen_value_is_inconclusive(runner: CliRunner) -> None:
     """Such a run says nothing about safety."""
     result = runner.invoke(app, ["fuzz", "--seeds", "1..1", "--time", "0", "--jobs", "1"])
     assert result.exit_code == 3, result.output
-    assert "Inconclusive: no violation was found" in result.output
+    assert result.output.splitlines()[1].startswith("Inconclusive: no violation was found")
+    assert " 0 seeds\n" not in result.output
 
 
 @pytest.mark.parametrize("seeds", ["5..1", "apple", "1..", "0", "-3..4"])

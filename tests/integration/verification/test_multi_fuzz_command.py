@@ -23,7 +23,8 @@ class TestFuzzMulti:
         result = _fuzz(tmp_path, "--seeds", "1..2")
         assert result.exit_code == 0
         assert "operations checked" in result.output
-        assert "Nothing found in 2 seeds" in result.output
+        assert result.output.splitlines()[1].startswith("Safety held in 2 random runs")
+        assert " 0 seeds\n" not in result.output
         assert "multi" in result.output.partition("Again:")[2]
 
     def test_replace_counts_replacements_and_is_part_of_the_repeat_command(self, tmp_path):

@@ -6,22 +6,19 @@ from dataclasses import replace
 from pathlib import Path
 
 from orchestrator.cli.commands.check.history import check_history_file, history_file
+from orchestrator.cli.commands.check.report import print_report
 from orchestrator.console.spinner import showing_progress
 from orchestrator.results.latest import is_idle, latest_run, newer_unfinished_run
 from orchestrator.results.truncated import as_truncated, is_truncated
 from orchestrator.results.whole_run import PartSafety, StoredRuns, WholeRun, whole_run_of
-from orchestrator.utils.classes_file import classes_of_run
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
-from orchestrator.utils.option_hints import flag_of
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.permissions import read_problem
 from orchestrator.utils.pipes import kept
-from orchestrator.utils.wrapping import text_width, wrapped
+from orchestrator.utils.wrapping import text_width
 from paxos.check import check_and_replay_path
 from paxos.checker import LogFormatError, Verdict
-from paxos.events.subject import subject_of, subject_sentence
-from paxos.events.wording import unmet_text
 
 
 def run_check(sources: Sequence[Path], why: str | None, *, as_json: bool, verbose: bool) -> int:
@@ -38,31 +35,32 @@ def run_check(sources: Sequence[Path], why: str | None, *, as_json: bool, verbos
     means_whole_run = not sources or [source.absolute() for source in sources] == [link]
     if whole_run is not None and means_whole_run:
         targets = [whole_run.worst_folder() or targets[0]]
-    if (targets[0].is_symlink() or means_whole_run) and targets[0].is_dir() and not as_json:
-        # Print the run's real name, because the `latest` symlink changes with every new run.
-        print(f"Run: {targets[0].resolve().name}")
+    # Print the run's real name, because the `latest` symlink changes with every new run.
+    needs_name = (targets[0].is_symlink() or means_whole_run) and targets[0].is_dir()
+    run_lines = [f"Run: {targets[0].resolve().name}"] if needs_name else []
     with kept(targets) as paths:
         if history := history_file(paths):
             if why is not None:
                 raise LabError(
                     "--why explains the events of a log, and a history has none; omit it"
                 )
-            return check_history_file(history, as_json=as_json)
+            return check_history_file(history, run_lines, as_json=as_json)
         verdict = _verdict_of(paths, as_json=as_json)
         if whole_run is not None:
             # If an earlier release saved the run, its first part does not say that it is a part.
             verdict = replace(verdict, is_part=True)
-        if not as_json:
-            _print_verdict(verdict, paths, why, verbose=verbose)
-    content = verdict.as_json()
-    result = PartSafety.of_verdict(verdict.run, content)
-    if whole_run is not None:
-        whole_run = whole_run.with_result(result)
-        content |= whole_run.as_json() | ({"verdict": whole_run.verdict} if means_whole_run else {})
-    if as_json:
-        print(indented(content))
-    elif whole_run is not None:
-        print("", "The run has several parts:", *whole_run.rows(), whole_run.sentence(), sep="\n")
+        content = verdict.as_json()
+        result = PartSafety.of_verdict(verdict.run, content)
+        if whole_run is not None:
+            whole_run = whole_run.with_result(result)
+            content |= whole_run.as_json()
+            content |= {"verdict": whole_run.verdict} if means_whole_run else {}
+        if as_json:
+            print(indented(content))
+        else:
+            if why is not None:
+                _print_why(paths, why)
+            print_report(verdict, paths, run_lines, whole_run, is_verbose=verbose)
     return (whole_run or result).exit_code
 
 
@@ -76,23 +74,10 @@ def _verdict_of(paths: Sequence[Path], *, as_json: bool) -> Verdict:
     return as_truncated(verdict) if is_cut_short else verdict
 
 
-def _print_verdict(
-    verdict: Verdict, paths: Sequence[Path], why: str | None, *, verbose: bool
-) -> None:
-    if why is not None:
-        from orchestrator.console.explanations import why_text  # noqa: PLC0415 - rarely needed
+def _print_why(paths: Sequence[Path], why: str) -> None:
+    from orchestrator.console.explanations import why_text  # noqa: PLC0415 - rarely needed
 
-        print(why_text(paths, why, text_width()), end="\n\n")
-    json_hint = f"({flag_of('json', 'check')} shows all)"
-    print(verdict.as_text(json_hint, text_width(), _brief=not verbose))
-    files = filter(None, map(classes_of_run, paths))
-    subjects = [subject_of(None, file) for file in files] or [verdict.subject]
-    sentence = subject_sentence(*subjects, elections=[verdict.election])
-    print(*wrapped(sentence, text_width()), sep="\n")
-    for finding in verdict.expectations:
-        if not finding["met"]:
-            text = unmet_text(finding["expectation"], finding["evidence"])
-            print(*wrapped(f"Not met: {text}.", text_width()), sep="\n")
+    print(why_text(paths, why, text_width()), end="\n\n")
 
 
 def _newest_run(paths: LabPaths, target: Path, *, was_named: bool) -> Path:

@@ -8,6 +8,7 @@ from typing import Any, Final
 
 from orchestrator.console.spinner import showing_progress
 from orchestrator.results.latest import store_histories
+from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.text_io import read_text
@@ -24,6 +25,10 @@ _MAX_BYTES: Final = 64 << 20
 _HEAD_BYTES: Final = 4096
 _MAX_LISTED_KEY_COUNT: Final = 5
 _EXIT_CODES: Final = {OK: 0, VIOLATED: 1, UNKNOWN: 3}
+_PAGES: Final = (
+    "A history is linearizable if each operation appears to take effect at one instant between "
+    "its call and its reply. For the rest of this report, see docs/reference/verdict-format.md."
+)
 _HISTORY_START: Final = re.compile(r"(?:[\s\[(]|;.*+)*+(?:#[\w.]+\s*)?\{\s*:")
 """The first map of a history. No line of JSON begins like this."""
 
@@ -49,10 +54,19 @@ def _is_history(path: Path) -> bool:
     return False
 
 
-def check_history_file(path: Path, *, as_json: bool) -> int:
-    """Check a history or each history of a run, print the result, and return the exit code."""
-    if path.is_dir():
-        return _check_run(path, as_json=as_json)
+def check_history_file(path: Path, run_lines: Sequence[str], *, as_json: bool) -> int:
+    """Check a history or each history of a run, print the result, and return the exit code.
+
+    Args:
+        run_lines: the line that names the run, if the user has not named it.
+    """
+    code = (_check_run if path.is_dir() else _check_file)(path, as_json=as_json)
+    if not as_json:
+        print("", *run_lines, *wrapped(typed(_PAGES), text_width()), sep="\n")
+    return code
+
+
+def _check_file(path: Path, *, as_json: bool) -> int:
     report = _checked(path, as_json=as_json)
     if not report["operation_count"]:
         raise LabError(f"{path} has no operations; give the history.edn of a finished run")
@@ -68,15 +82,15 @@ def _check_run(run: Path, *, as_json: bool) -> int:
         str(path.parent.relative_to(run)): _checked(path, as_json=as_json)
         for path in store_histories(run)
     }
-    # The worst result comes last, where the reader looks first.
-    names = sorted(parts, key=lambda name: (OK, UNKNOWN, VIOLATED).index(parts[name]["verdict"]))
-    worst = parts[names[-1]]
+    names = sorted(parts, key=lambda name: (VIOLATED, UNKNOWN, OK).index(parts[name]["verdict"]))
+    worst_verdict = parts[names[0]]["verdict"]
     if as_json:
-        print(indented(worst | {"parts": parts}))
+        *_, last_worst = (part for part in parts.values() if part["verdict"] == worst_verdict)
+        print(indented(last_worst | {"parts": parts}))
     else:
         for name in names:
             _print(parts[name], f"{name}: ")
-    return _EXIT_CODES[worst["verdict"]]
+    return _EXIT_CODES[worst_verdict]
 
 
 def _checked(path: Path, *, as_json: bool) -> dict[str, Any]:

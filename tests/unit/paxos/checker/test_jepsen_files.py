@@ -65,7 +65,9 @@ def test_check_reads_each_form_of_a_history_from_a_pipe(form):
 
 def test_check_finds_the_history_in_a_directory_and_prints_the_steps(tmp_path):
     (tmp_path / "history.edn").write_text(STALE)
-    assert check(tmp_path).stdout.splitlines() == [
+    report, _, pages = check(tmp_path).stdout.rpartition("\n\n")
+    assert "docs/reference/verdict-format.md" in pages
+    assert report.splitlines() == [
         "Not linearizable (stale read): a read returned an overwritten value.",
         "",
         "  1. process 0: write key 3 = 78      ok",
@@ -260,7 +262,7 @@ def test_check_of_a_store_run_gives_the_worst_result_of_its_parts(tmp_path, text
 def test_check_without_a_path_takes_the_newest_run_of_either_kind(tmp_path, monkeypatch):
     monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path))
     older = store_run(tmp_path, "20250101-000000", quiet=GOOD)
-    assert check().stdout.startswith(f"Run: {older.name}")
+    assert f"\nRun: {older.name}\n" in check().stdout
     (scenario := tmp_path / "logs/20250102-000000-scenario").mkdir()
     (link := tmp_path / "logs/latest").symlink_to(scenario)
     assert "latest contains no log" in refusal()

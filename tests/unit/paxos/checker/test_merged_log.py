@@ -64,14 +64,17 @@ class TestSandbox:
         code, output = ask("check", saved(played((6, PEAR)), tmp_path))
         assert code == 0
         assert "Safety held: 9 rules" in output
-        assert "every state, record and message matches" in " ".join(output.split())
+        assert "The nodes did exactly what Paxos Lab's own protocol code does" in " ".join(
+            output.split()
+        )
 
     def test_the_command_line_finds_a_planted_violation(self, tmp_path: Path) -> None:
         """A sync that does nothing loses an acceptor's promised state."""
         moments = (6, PEAR), (60, {"power_loss": "all"}), (60, {"start": "all"})
         code, output = ask("check", saved(played(*moments, variant="sync-lies"), tmp_path))
         assert code == 1
-        assert "Safety was violated: R6 (durable before reply) at" in output
+        assert output.startswith("Safety was violated: a node's disk did not hold")
+        assert output.split("\n\n")[1].startswith("R6 (durable before reply)")
 
     def test_whatif_answers_for_an_exported_log(self, tmp_path: Path) -> None:
         code, output = ask(

@@ -179,7 +179,7 @@ def test_check_command_reports_no_violation_for_a_foreign_file(tmp_path: Path) -
     assert done.exit_code == 3, done.output
     said = " ".join(done.output.split())
     assert "- n1.jsonl is from a different run than the other files" in said
-    assert "every state, record and message matches" in said
+    assert "The nodes did exactly what Paxos Lab's own protocol code does" in said
 
 
 def test_two_runs_in_one_file_are_reported_as_mixed(tmp_path: Path) -> None:
@@ -192,7 +192,7 @@ def test_two_runs_in_one_file_are_reported_as_mixed(tmp_path: Path) -> None:
     said = " ".join(done.output.split())
     assert "- this log mixes 2 runs (" in said
     assert "check each run separately" in said
-    assert "Conformance: not checked: the log mixes several runs that use the same event" in said
+    assert "not compared with Paxos Lab's own protocol code: the log mixes several runs" in said
     asked = CliRunner().invoke(app, ["check", str(path), "--why", "all"])
     assert "it mixes several runs" in str(asked.exception)
     assert explain_path(path)["whys"] == []

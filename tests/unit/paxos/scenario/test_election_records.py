@@ -139,7 +139,7 @@ def test_verdict_names_the_election_also_in_a_later_check(tmp_path, monkeypatch,
     run_file(tmp_path, monkeypatch, file_data(steps=CRASH, release="0.10.0"), as_json=False)
     clause = "but with the election of release 0.10.0, not the current election."
     assert clause in " ".join(capsys.readouterr().out.split())
-    assert " ".join(CliRunner().invoke(app, ["check"]).output.split()).endswith(clause)
+    assert f"{clause} Run: " in " ".join(CliRunner().invoke(app, ["check"]).output.split())
 
 
 def test_sentence_on_a_series_counts_the_runs_with_another_election():
