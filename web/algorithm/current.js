@@ -11,7 +11,8 @@ import { SHAPES } from "../log/columns.js";
 import { compareBallots } from "../log/lines.js";
 import { quorum } from "../log/quorums.js";
 import { reworded } from "../log/quorum_wording.js";
-import { broadcastOf, turnAt, turnsOf } from "../ring/key_moments.js";
+import { broadcastOf } from "../ring/key_moments.js";
+import { shownInstance, shownTurn } from "../ring/shown_instance.js";
 import { algorithmWords as words } from "./words.js";
 import { isPlaying } from "../state/playback.js";
 
@@ -79,16 +80,15 @@ const MATCHERS = {
 /**
  * Return the rule of the latest protocol event since the current turning point, or null if there
  * is none, for example directly after a crash.
- * @param {Pick<App, "timeline" | "cursor" | "instance" | "playback">} app @returns {Current | null}
+ * @param {App} app @returns {Current | null}
  */
 export function currentRule(app) {
   const { timeline, cursor } = app;
   if (timeline === null || cursor < 0) return null;
-  const turns = turnsOf(app);
-  const turn = turns[turnAt(turns, cursor)];
+  const turn = shownTurn(app);
   const last =
     cursor === turn.rest || (isPlaying(app) && cursor < turn.rest) ? captioned(timeline, turn, cursor) : cursor;
-  const instance = app.instance || timeline.current[cursor];
+  const instance = shownInstance(app);
   for (let at = last; at >= Math.max(turn.at, last - MAX_EVENT_SEARCH, 0); at -= 1) {
     const matcher = MATCHERS[timeline.eventOf(at)];
     if (matcher === undefined || timeline.instanceOf(at) !== instance) continue;

@@ -17,6 +17,7 @@ import { readPalette } from "../spacetime/palette.js";
 import { pointed } from "../spacetime/pointing.js";
 import { paint } from "../spacetime/spacetime.js";
 import { pinsOf } from "../ring/proofs.js";
+import { shownInstance } from "../ring/shown_instance.js";
 
 const OVERVIEW_HEIGHT = 34;
 
@@ -57,7 +58,7 @@ export function paintCanvases(app, resized) {
   const seen = asSeen(app);
   const geo = geometry(timeline, seen, app.width);
   const ctx = sized(canvas, geo.width, geo.height);
-  const instance = change.currentInstance(app);
+  const instance = shownInstance(app);
   paint(ctx, geo, { ...seen, timeline, instance, related: litIn(app)?.related ?? findMask(app), pins: pinsOf(app) }, palette);
   const strip = /** @type {HTMLCanvasElement} */ (document.getElementById("overview"));
   paintOverview(sized(strip, app.width, OVERVIEW_HEIGHT), seen, timeline, palette);

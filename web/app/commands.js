@@ -23,9 +23,11 @@ import { drawn, focusField } from "../utils/field.js";
 import { ruleLabel } from "../learn/variant.js";
 import { lineId } from "../log/lines.js";
 import { narrate } from "../log/narration.js";
+import { inInstance } from "../command/instance.js";
 import { isChange } from "../command/voters.js";
 import { stateAt } from "../log/timeline.js";
 import { positionOf } from "../recipe/positions.js";
+import { commandedInstance } from "../ring/shown_instance.js";
 import { lengthOf } from "../sandbox/places.js";
 import { isByHandAt } from "../sandbox/recipe.js";
 import { recipeOf } from "../recipe/recipes.js";
@@ -51,11 +53,14 @@ export function makeCommands(acts, live, sandbox) {
   /** @param {(now: App["command"]) => App["command"]} step */
   const set = (step) => update((now) => ({ ...now, command: step(now.command) }));
 
+  /** @param {Step} step */
+  const inShownInstance = (step) => inInstance(step, commandedInstance(get()));
+
   /** Give a command, and report its outcome. @param {Step} wanted @param {number} [cursor] */
   async function give(wanted, cursor) {
     const { mode } = get();
     if (mode !== "live" && mode !== "sandbox") return acts.announce(sandboxTexts.recorded);
-    const step = wanted.heal === "all" ? healStep(get(), worldOf(get())?.faults ?? []) : wanted;
+    const step = wanted.heal === "all" ? healStep(get(), worldOf(get())?.faults ?? []) : inShownInstance(wanted);
     if (step === null) return acts.announce(obstacles.onlyChallengeHolds);
     nextId += 1;
     const id = nextId;
@@ -105,7 +110,7 @@ export function makeCommands(acts, live, sandbox) {
   };
 
   /** A command in a recorded run forks it into the sandbox at the current event. */
-  const forking = { ...act, give: (/** @type {Step} */ step) => acts.fork(step) };
+  const forking = { ...act, give: (/** @type {Step} */ step) => acts.fork(inShownInstance(step)) };
 
   /** Return the cluster that takes commands and the actions that give them, or null if there is none. @param {App} app @returns {{world: World, by: typeof act} | null} */
   function commanded(app) {
@@ -245,6 +250,7 @@ function liveWorld(app) {
     real: world === "docker",
     kind: world,
     instances: Object.keys(instances),
+    shownInstance: commandedInstance(app),
     manual: info.held !== undefined,
     canChoose: info.can_choose ?? true,
     knows: (verb) => commands.includes(verb) && !(verb === "propose" && protocol === "multi"),

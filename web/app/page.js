@@ -25,6 +25,7 @@ import { acceptors, choice, meters } from "../details/acceptors.js";
 import { controls } from "../details/controls.js";
 import { events } from "../details/events.js";
 import { header } from "./header.js";
+import { shownInstance } from "../ring/shown_instance.js";
 import { loadingStage, stage } from "../ring/view.js";
 import { chooser, help, runBar, sheetCard } from "./frame.js";
 import { eventPanel, sentenceAt } from "../details/event_panel.js";
@@ -101,7 +102,7 @@ function waits(app, aside) {
 function depth(app, act) {
   const { acts } = act;
   const timeline = /** @type {Timeline} */ (app.timeline);
-  const instance = change.currentInstance(app);
+  const instance = shownInstance(app);
   const state = stateAt(timeline, app.cursor, instance);
   return html`
     <div class="depth stack">

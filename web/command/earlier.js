@@ -1,7 +1,7 @@
 // The offer to propose in the instance that a live cluster held before its run.
 
 /** @import {App} from "../state/app.js" */
-/** @import {CommandActs} from "./steps.js" */
+/** @import {CommandActs, World} from "./steps.js" */
 
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { command as texts } from "./words.js";
@@ -11,9 +11,16 @@ const PREFIX = "earlier:";
 /** @param {App} app */
 const offered = ({ mode, live }) => (mode === "live" ? live.before?.instance?.toString() : undefined);
 
-/** Return that instance's number, if the user has selected it. @param {App} app */
-export function selectedEarlier(app) {
-  return app.command.fields.instance === offered(app) ? offered(app) : undefined;
+/** Return whether a proposal goes to that instance, because it is selected or shown. @param {App} app @param {World} world */
+const isInEarlier = (app, world) => (app.command.fields.instance || world.shownInstance) === offered(app);
+
+/**
+ * Return the instance that the toolbar's checkbox selects, or undefined for the one that is shown.
+ * @param {App} app @param {World} world
+ */
+export function checkedInstance(app, world) {
+  if (isInEarlier(app, world)) return offered(app);
+  return world.shownInstance === offered(app) && offered(app) !== undefined ? app.command.fields.instance : undefined;
 }
 
 /**
@@ -28,13 +35,15 @@ export function instanceOptions(app, names) {
   });
 }
 
-/** Render the toolbar's checkbox, if there is such an instance. @param {App} app @param {CommandActs} act */
-export function earlierCheckbox(app, act) {
+/** Render the toolbar's checkbox, if there is such an instance. @param {App} app @param {World} world @param {CommandActs} act */
+export function earlierCheckbox(app, world, act) {
   const number = offered(app);
   if (number === undefined) return nothing;
-  const toggle = () => act.fill("instance", selectedEarlier(act.now()) ? "" : number);
+  // To leave the earlier instance while it is shown, name the latest one that this run started.
+  const own = world.shownInstance === number ? world.instances.findLast((name) => !name.includes(":")) : "";
+  const toggle = () => act.fill("instance", isInEarlier(act.now(), world) ? (own ?? "new") : number);
   return html`<label>
-    <input id="tool-earlier" type="checkbox" .checked=${selectedEarlier(app) !== undefined} @change=${toggle} />
+    <input id="tool-earlier" type="checkbox" .checked=${isInEarlier(app, world)} @change=${toggle} />
     ${texts.inEarlier(number)}
   </label>`;
 }

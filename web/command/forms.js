@@ -106,7 +106,7 @@ function propose(app, world, act, _verb, node) {
       ${world.kind === "sandbox"
         ? nothing
         : select(app, act, "instance", texts.instance, [
-            ["", texts.instanceCurrent],
+            ["", world.shownInstance === undefined ? texts.instanceCurrent : texts.instanceShown(world.shownInstance)],
             ["new", texts.instanceNew],
             ...instanceOptions(app, world.instances),
           ])}

@@ -24,6 +24,7 @@ import { verbOf } from "./verbs.js";
  * @property {boolean} real whether commands affect real containers
  * @property {string} kind "docker", "local" or "sandbox"
  * @property {string[]} instances the names of the instances that a proposal can target; empty when there is only one
+ * @property {string} [shownInstance] in a live run, the number of the instance to which commands go by default
  * @property {Fault[]} faults
  * @property {boolean} manual whether delivery is manual
  * @property {boolean} canChoose false if it refuses proposals, because too few nodes have a voting disk

@@ -7,7 +7,7 @@
 
 import { canUndo, isSimplified, shownChallenge } from "../state/challenges.js";
 import { shownBranch } from "../state/sandbox.js";
-import { earlierCheckbox, selectedEarlier } from "./earlier.js";
+import { checkedInstance, earlierCheckbox } from "./earlier.js";
 import { releaseSteps } from "./held.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { isOffered } from "./offers.js";
@@ -25,7 +25,7 @@ import { command as texts, obstacles } from "./words.js";
  * @type {Record<string, (node: string, app: App, world: World) => Step | null>}
  */
 const NODE_TOOLS = {
-  propose: (node, app) => proposeStep(node, nextValue(app), selectedEarlier(app)),
+  propose: (node, app, world) => proposeStep(node, nextValue(app), checkedInstance(app, world)),
   put: (node, app) => requestStep("put", node, app),
   get: (node, app) => requestStep("get", node, app),
   cas: (node, app) => requestStep("cas", node, app),
@@ -167,7 +167,7 @@ function nodePicker(app, world, act, tool) {
     ${tool in REQUESTS ? requestInputs(tool, app, act) : nothing}
     <span id="tool-prompt">${tool === "propose" ? texts.proposeAt(nextValue(app)) : texts.toolPrompts[tool]}</span>
     ${world.members.map(nodeButton)}
-    ${tool === "propose" ? earlierCheckbox(app, act) : nothing}
+    ${tool === "propose" ? earlierCheckbox(app, world, act) : nothing}
   </div>`;
 }
 

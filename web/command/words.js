@@ -126,6 +126,8 @@ export const command = {
   valueRead: (value) => `the value is “${value}”`,
   instance: "Instance",
   instanceCurrent: "the current one",
+  /** @param {string} number */
+  instanceShown: (number) => `${number}, as on the ring`,
   instanceNew: "a new one",
   /** @param {string} number */
   instanceEarlier: (number) => `${number}, from before this run`,

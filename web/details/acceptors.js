@@ -13,7 +13,8 @@ import { instanceOf } from "../log/reducer.js";
 import { isShort, stateAt } from "../log/timeline.js";
 import { wasWriting } from "../log/unsynced.js";
 import { shortText, styleOf } from "../log/values.js";
-import { earlierInstance, withRecovered } from "../ring/recovered.js";
+import { withRecovered } from "../ring/recovered.js";
+import { earlierInstance } from "../ring/shown_instance.js";
 import { voter } from "../spacetime/signs.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { words } from "../words.js";
@@ -28,8 +29,7 @@ const BALLOTS_SHOWN = 3;
  * @param {App} app @param {State} state @param {number} instance
  */
 function shownView(app, state, instance) {
-  const shown = earlierInstance(app) ?? instance;
-  return instanceOf(withRecovered(app, state, shown), shown);
+  return instanceOf(withRecovered(app, state, instance), instance);
 }
 
 /** Return whether the log lacks the instance's history from before the run. @param {App} app @param {number} instance */

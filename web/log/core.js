@@ -85,6 +85,8 @@ export class Core {
     this.current = new Int32Array(0);
     /** @type {Point[]} */ this.points = [];
     this.pointCount = 0;
+    /** The points at which a node receives a client's request. @type {Point[]} */
+    this.requests = [];
     /** @type {Choice[]} */ this.chosen = [];
     this.choiceCount = 0;
     /**
@@ -201,7 +203,9 @@ export class Core {
     for (; this.pointCount < this.tables.points.count; this.pointCount += 1) {
       const place = this.pointCount;
       if (!this.isMine(instance[place])) continue;
-      this.points.push({ at: at[place], kind: POINTS[kind[place]], instance: instance[place] || null });
+      const point = { at: at[place], kind: POINTS[kind[place]], instance: instance[place] || null };
+      this.points.push(point);
+      if (point.kind === "propose") this.requests.push(point);
     }
   }
 

@@ -373,6 +373,15 @@ export function pointsUpTo(points, at) {
 }
 
 /**
+ * Return the instance that a live run follows at an event: that of the latest client request.
+ * Return 0 before the first request, and in any other run.
+ * @param {Timeline} timeline @param {number} at
+ */
+export function followedInstance({ core: { run, requests } }, at) {
+  return run?.scenario === "live" ? (requests[pointsUpTo(requests, at) - 1]?.instance ?? 0) : 0;
+}
+
+/**
  * Reconcile the indexer's turning points with the verdict. For the events that the verdict covers,
  * it decides which are violations. An Accept that violates a rule is not shown as the required
  * adoption of a reported value.

@@ -1,7 +1,7 @@
 // The route that playback takes through the slots of a run. It goes to a slot when an election or a Prepare
 // starts there, when the leader proposes in it, when it is chosen, and when the leader learns that. It passes
 // over the slots of renewals and pulses, unless a scenario's step has announced one, and over the reads of
-// `add` and `remove`.
+// `add` and `remove`. In a live run, it does not return to a slot for a candidate's retries.
 
 /** @import {Line} from "../log/types.d.ts" */
 
@@ -40,6 +40,12 @@ export class Route {
     this.openStep = -1;
     /** The last Prepare of each node, which is logged once for each receiver. @type {Map<string, string>} */
     this.prepares = new Map();
+    this.isLive = false;
+    /**
+     * The first slot of each node's last election, unless the node has won or received a client's request since.
+     * @type {Map<string, {slot: number, isRetry: boolean}>}
+     */
+    this.candidates = new Map();
   }
 
   /**
@@ -51,6 +57,7 @@ export class Route {
   add(line, at, isDecisive, isUpkeep, isCheck) {
     const { event, slot } = line;
     const showsVoters = this.#showsNewVoters(line);
+    this.#trackCandidates(line);
     if (this.#isNote(line) || showsVoters || this.#isNotableReply(line)) this.notes.push(at);
     if (event === "step_started") {
       this.steps.push(at);
@@ -110,16 +117,26 @@ export class Route {
   }
 
   /** @param {Line} line */
+  #trackCandidates({ event, node, slot, scenario }) {
+    if (event === "run_started") this.isLive = scenario === "live";
+    if (event === "commands_received" || event === "leader_elected") this.candidates.delete(node);
+    if (event === ELECTION_EVENT)
+      this.candidates.set(node, { slot, isRetry: this.candidates.get(node)?.slot === slot });
+  }
+
+  /** @param {Line} line */
   #leadsToSlot({ event, node, slot, ballot }) {
+    // A node that is cut off retries in its old slot, while the others go on.
+    const isIgnored = this.isLive && this.candidates.get(node)?.isRetry === true;
     if (event === ELECTION_EVENT) {
       this.prepared.add(slot);
-      return true;
+      return !isIgnored;
     }
     if (event !== "multi_prepare_sent") return event === "slot_opened" || event === "leader_elected";
     const isNew = this.prepares.get(node) !== `${ballot} ${slot}`;
     this.prepares.set(node, `${ballot} ${slot}`);
     this.prepared.add(slot);
-    return isNew;
+    return isNew && !isIgnored;
   }
 
   /**

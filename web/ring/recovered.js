@@ -11,14 +11,8 @@ import { instanceOf } from "../log/reducer.js";
 import { slotInWords } from "../log/slots.js";
 import { stateAt } from "../log/timeline.js";
 
-/** @param {Partial<App>} app */
-const beforeOf = ({ mode, live }) => (mode === "live" ? (live?.before ?? null) : null);
-
-/** Return the instance from before a live run, if the ring shows it, because the run has none yet. @param {App} app */
-export function earlierInstance(app) {
-  const hasOwn = app.instance !== 0 || app.timeline?.current[Math.max(app.cursor, 0)];
-  return hasOwn ? undefined : beforeOf(app)?.instance;
-}
+/** @param {Partial<App>} app @returns {import("../state/live.js").Before | null} */
+const beforeOf = ({ timeline }) => timeline?.multi?.run.meta?.before ?? timeline?.core.meta?.before ?? null;
 
 /** Return the facts for the first caption of a live run. @param {Partial<App>} app */
 export function earlierFacts(app) {
@@ -33,7 +27,8 @@ export function earlierFacts(app) {
 /** Return the state from which the nodes are drawn. @param {App} app @param {State} state @param {number} instance */
 export function withRecovered(app, state, instance) {
   const timeline = /** @type {Timeline} */ (app.timeline);
-  const unlogged = earlierInstance(app) === undefined ? undefined : beforeOf(app)?.nodes;
+  const before = beforeOf(app);
+  const unlogged = before?.instance === instance ? before.nodes : undefined;
   const view = instanceOf(withEarlierState(timeline, state, instance, unlogged), instance);
   /** @type {InstanceView} */
   const shown = { ...view, acceptors: { ...view.acceptors }, learned: { ...view.learned } };

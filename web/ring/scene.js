@@ -26,7 +26,7 @@ import { lossesOf, messagesOf, newestHeld } from "./messages.js";
 import { nodesOf } from "./nodes.js";
 import { restMs } from "./pace.js";
 import { proposersOf } from "./proposers.js";
-import { earlierInstance, withRecovered } from "./recovered.js";
+import { withRecovered } from "./recovered.js";
 import { ring as texts } from "./ring_words.js";
 import { Space, crossings } from "./space.js";
 import { partitionsOf } from "./partitions.js";
@@ -45,7 +45,7 @@ const DOT_SHIFTS = Array.from({ length: 41 }, (_, index) => Math.ceil(index / 2)
  */
 export function sceneFor(app, layout, clock, { isManual, expanded }) {
   const timeline = /** @type {Timeline} */ (app.timeline);
-  const instance = earlierInstance(app) ?? shownInstance(app);
+  const instance = shownInstance(app);
   const state = stateAt(timeline, app.cursor, instance);
   const view = instanceOf(state, instance);
   const geo = { ...layout, rivals: valuesOf(view) };

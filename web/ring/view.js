@@ -17,6 +17,7 @@ import { words } from "../words.js";
 import { describeCuts } from "./partitions.js";
 import { styledParts } from "./parts.js";
 import { violationAt, provedBy } from "./proofs.js";
+import { shownTurn } from "./shown_instance.js";
 import { speedControl } from "./speed.js";
 import { strip } from "./strip.js";
 import { captionOf, turnAt, turnsOf } from "./key_moments.js";
@@ -123,14 +124,14 @@ function sentence(app, act, hint, clients, headline) {
   const timeline = /** @type {Timeline} */ (app.timeline);
   const turns = turnsOf(app);
   const place = turnAt(turns, app.cursor);
-  const caption = captionOf(app, turns[place]);
+  const caption = captionOf(app, shownTurn(app));
   const violation = violationAt(app);
   const predict = timeline.run?.predict;
   const last = place === turns.length - 1 && app.cursor >= turns[place].rest && slotExit(app) === null;
   const first = place === 0 && app.cursor <= turns[0].rest && (app.staysInSlot || !timeline.multi?.turnAcross(turns, app.cursor, -1));
   const asks = place === 0 && predict && !isOwnCluster(app) && (timeline.multi === null || timeline.multi.run.log.rankOf(timeline.multi.slot) === 0);
   const preview = partitionPreview(app, timeline.members);
-  const say = html`<p class="say" id="say" data-kind=${turns[place].kind} ?data-idle=${isIdle(app) && preview === null}><span>${preview ?? headline ?? styledParts(timeline, caption.parts)}</span></p>`;
+  const say = html`<p class="say" id="say" data-kind=${caption.kind} ?data-idle=${isIdle(app) && preview === null}><span>${preview ?? headline ?? styledParts(timeline, caption.parts)}</span></p>`;
   if (isSimplified(app)) return say;
   return html`
     ${say}

@@ -10,7 +10,7 @@ import { answersOf, runsOwnCode } from "../recipe/own_code.js";
 import { findMask } from "../find/search.js";
 import { LogError } from "../log/files.js";
 import { causality } from "../log/timeline.js";
-import { currentInstance } from "../state/app.js";
+import { shownInstance } from "../ring/shown_instance.js";
 import { download } from "../utils/download.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { readPalette } from "../spacetime/palette.js";
@@ -35,7 +35,7 @@ const changed = (part) => (app) => ({ ...app, share: { ...app.share, ...part } }
 
 /** Return the current instance and the highlighted events, as on the screen. @param {Shown} app */
 function litNow(app) {
-  return { instance: currentInstance(app), related: app.causes ? causality(app.timeline, app.cursor) : findMask(app) };
+  return { instance: shownInstance(app), related: app.causes ? causality(app.timeline, app.cursor) : findMask(app) };
 }
 
 /** @param {Shown} app */
@@ -46,7 +46,7 @@ function report(app) {
   // Draw from the end of the run, so that no event is faded as a future one.
   const past = { ...app, cursor: app.timeline.length - 1, selected: -1 };
   const pictures = svgRows(past, REPORT_PALETTE, { measure: screenMeasure(), ids: "picture-" });
-  return reportOf({ ...app, instance: currentInstance(app), pictures });
+  return reportOf({ ...app, instance: shownInstance(app), pictures });
 }
 
 /**

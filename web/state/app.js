@@ -391,8 +391,8 @@ function followed(app) {
 }
 
 /**
- * Return the instance for the table and the meters: the selected one, else that of the latest event
- * up to the cursor that has an instance.
+ * Return the selected instance, else that of the latest event up to the cursor that has an instance.
+ * The views use `shownInstance` instead, which ignores late and repeated messages.
  * @param {App} app
  */
 export function currentInstance({ timeline, instance, cursor }) {

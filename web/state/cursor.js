@@ -89,7 +89,10 @@ export function keptLive(app, isMotionReduced) {
 /** @param {App} app */
 function isAtNewest(app) {
   const view = app.timeline?.multi;
-  return app.timeline === null || (isAtEnd(app) && (!view || view.momentAt(app.cursor) >= view.run.log.length - 1));
+  if (!view) return app.timeline === null || isAtEnd(app);
+  const { route, length } = view.run.log;
+  const isInNewestSlot = app.staysInSlot || view.slot === route.slotAt(Infinity);
+  return isInNewestSlot && isAtEnd(app) && view.momentAt(app.cursor) >= length - 1;
 }
 
 /** @param {App} app @returns {App} */

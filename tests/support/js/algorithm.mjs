@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { currentRule, variantName } from "../../../web/algorithm/current.js";
 import { buildTimeline } from "../../../web/log/timeline.js";
 import { turnsOf } from "../../../web/ring/key_moments.js";
+import { FIRST } from "../../../web/state/app.js";
 
 const { folder, names } = JSON.parse(readFileSync(0, "utf-8"));
 const catalogue = JSON.parse(readFileSync(new URL("../../../paxos/events/catalogue.json", import.meta.url), "utf-8"));
@@ -11,7 +12,7 @@ function story(name) {
   const file = (one) => readFileSync(`${folder}/${name}/${one}`, "utf-8");
   const lines = file("events.jsonl").trimEnd().split("\n").map((line) => JSON.parse(line));
   const timeline = buildTimeline(catalogue, { lines, meta: JSON.parse(file("run.json")), verdict: JSON.parse(file("verdict.json")) });
-  const app = { timeline, instance: 0, playback: { state: "paused", to: Infinity }, recipe: null, meta: null, learn: { page: null } };
+  const app = { ...FIRST, timeline, details: true };
   const shown = (cursor) => {
     const current = currentRule({ ...app, cursor });
     const text = current?.parts.map((part) => (typeof part === "string" ? part : `[${part.value}]`)).join("").replaceAll("\u00a0", " ");

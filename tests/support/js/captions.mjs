@@ -5,6 +5,7 @@ import { currentRule } from "../../../web/algorithm/current.js";
 import { openFiles } from "../../../web/log/files.js";
 import { buildTimeline } from "../../../web/log/timeline.js";
 import { captionOf, turnsOf } from "../../../web/ring/key_moments.js";
+import { FIRST } from "../../../web/state/app.js";
 
 // lit-html and the stage's modules look at the browser when they are loaded.
 globalThis.document ??= { createTreeWalker: () => ({}) };
@@ -28,7 +29,7 @@ function captionsOf(timeline, isShown = () => true) {
       const parts = captionOf(app, turn).parts.map((part) => (typeof part === "string" ? part : part.value));
       const event = turn.at < 0 ? null : timeline.nameOf(turn.at);
       const cause = timeline.multi?.run.log.elections.causes.get(timeline.multi.positionAt(turn.at));
-      const rule = currentRule({ ...app, cursor: turn.rest, playback: { state: "paused", to: Infinity } })?.rule;
+      const rule = currentRule({ ...FIRST, ...app, cursor: turn.rest })?.rule;
       return { kind: turn.kind, text: parts.join(""), event, cause, rule };
     });
 }

@@ -17,12 +17,16 @@ const playback = await load("state/playback.js");
 const { makeStore } = await load("state/store.js");
 const { buildTimeline, stateAt } = await load("log/timeline.js");
 const { withEvents } = await load("live/reader.js");
+const { commandedInstance, shownInstance, shownTurn } = await load("ring/shown_instance.js");
 const multi = await load("multi/index.js");
 const { selectSlot } = await load("multi/picker.js");
 
 /** Playback must come to rest within this many ticks. */
 const MAX_TICKS = 5000;
 const recorded = buildTimeline(catalogue, { lines: welcome, meta: null, verdict: null });
+
+/** The distinct pictures of all walks. */
+const frames = new Map();
 
 /** Return a seeded function that draws an integer below its argument. */
 function randomBelow(seed) {
@@ -57,9 +61,27 @@ async function walk(seed) {
     update((app) => withEvents(app.timeline === null ? playback.wentLive(app) : app, fresh, {}, { catalogue, multi }));
   }
 
+  /** Record which instance or slot the ring, the caption and the commands of Live cluster are about. */
+  function look() {
+    const app = get();
+    if (app.mode !== "live" || app.timeline === null || app.slotWanted !== null) return;
+    const view = app.timeline.multi;
+    const { at } = shownTurn(app);
+    const frame = {
+      position: view?.momentAt(app.cursor) ?? app.cursor,
+      // In Details, the user selects an event, and with it an instance. In Multi-Paxos, the user may keep a slot.
+      isAutomatic: view ? playback.isFollowing(app) && !app.staysInSlot && change.isAtEnd(app) : playback.isFollowing(app) || !app.details,
+      ring: view?.slot ?? shownInstance(app),
+      caption: at < 0 || view ? null : app.timeline.instanceOf(at) || null,
+      command: commandedInstance(app) ?? null,
+    };
+    frames.set(JSON.stringify(frame), { seed, ...frame });
+  }
+
   /** Advance as the page's timers do: only the stage's animation moves a cursor that follows. */
   async function tick() {
     await get().timeline?.multi?.follow(acts, () => {});
+    look();
     const app = get();
     const isAnimated = change.isStaged(app) && !isMotionReduced;
     if (isAnimated && cursor.isAdvancing(app)) update((now) => cursor.reached(now, now.cursor + 1 + below(6)));
@@ -68,7 +90,7 @@ async function walk(seed) {
 
   const laterEvent = (app) => Math.min(app.cursor + 1 + below(30), app.timeline.length - 1);
   const enterLive = () => update((app) => change.modeChanged(app, "live"));
-  const command = () => (loggedCount = Math.min(loggedCount + 1 + below(60), lines.length));
+  const command = () => (loggedCount = Math.min(loggedCount + 1 + below(lines.length >> 2), lines.length));
   const controls = [
     ["Live cluster", enterLive],
     ["Live cluster", enterLive],
@@ -95,6 +117,7 @@ async function walk(seed) {
   async function rest() {
     const isBusy = () => cursor.isAdvancing(get()) || get().slotWanted !== null;
     for (let count = 0; count < MAX_TICKS && isBusy(); count += 1) await tick();
+    look();
     const app = get();
     const view = app.timeline.multi;
     const { nodes, cuts } = stateAt(app.timeline, app.cursor);
@@ -123,4 +146,4 @@ async function walk(seed) {
 
 const rests = [];
 for (const seed of seeds) rests.push(...(await walk(seed)));
-process.stdout.write(JSON.stringify(rests));
+process.stdout.write(JSON.stringify({ rests, frames: [...frames.values()] }));

@@ -34,7 +34,7 @@ const fromFile = () => openFile(catalogue, new File([request.text], "events.json
 const text = (parts) => parts.map((part) => (typeof part === "string" ? part : `[${part.value}]`)).join("");
 
 function shown(timeline) {
-  const app = { timeline, instance: 0, mode: "replay", playback: FIRST.playback };
+  const app = { ...FIRST, timeline };
   const captions = turnsOf(app).map((turn) => captionOf(app, turn));
   const cursors = Array.from({ length: timeline.length }, (_, at) => at);
   const [state] = Object.values(stateAt(timeline, timeline.length - 1).instances);

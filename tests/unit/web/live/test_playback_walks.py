@@ -1,5 +1,6 @@
 """Seeded random walks through the web UI's state: a page that says "Live" shows the present.
 
+Its ring, caption and commands are about the instance or slot of the latest request.
 tests/browser/live/test_routes.py takes a few such walks in a browser, on real nodes.
 """
 
@@ -40,29 +41,47 @@ PLANTED_BUGS = {
 
 @functools.cache
 def log_of(protocol):
-    """Return a simulated log with requests between crashes and partitions."""
+    """Return the log of a simulated live run, with requests between crashes, pauses and partitions.
 
-    def request(value):
+    Each command comes a fixed number of events after the previous one, so retries are under way.
+    """
+    instances = []
+
+    def request(value, at="n1"):
         if protocol == "multi":
-            return {"put": {"at": "n1", "key": "fruit", "value": value}}
-        return {"propose": {"at": "n1", "value": value}}
+            return {"put": {"at": at, "key": "fruit", "value": value, "background": True}}
+        instances.append(value)
+        return {"propose": {"at": at, "value": value, "instance": value, "background": True}}
 
     steps = [
         request("apple"),
         {"kill": "n3"},
         request("pear"),
         {"start": "n3"},
-        {"partition": [["n1", "n3"], ["n2"]]},
+        {"pause": "n3"},
+        request("cherry"),
+        request("lemon", "n2"),
+        {"resume": "n3"},
+        {"partition": [["n1", "n2"], ["n3"]]},
+        request("lime", "n3"),
         request("plum"),
+        request("kiwi"),
         {"heal": "all"},
         {"kill": "n2"},
         request("fig"),
     ]
-    return played(recipe(*steps, **({"protocol": "multi"} if protocol == "multi" else {})))[1]
+    commands = [{"after": 60 * index, "do": step} for index, step in enumerate(steps)]
+    part = {"protocol": "multi"} if protocol == "multi" else {"instances": instances}
+    events = played(recipe(commands=commands, **part))[1][: 60 * len(steps)]
+    return [
+        event | {"scenario": "live"} if event["event"] == "run_started" else event
+        for event in events
+    ]
 
 
-def rests(protocol, seeds, web=WEB):
-    """Return what Live cluster showed each time that a walk came to rest there."""
+@functools.cache
+def walks(protocol, seeds, web=WEB):
+    """Return what Live cluster showed: its ``rests``, and its ``frames`` on the way."""
     request = {
         "web": web.as_uri(),
         "welcome": log_of("single"),
@@ -97,12 +116,56 @@ def is_truthful(rest, protocol):
 
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_a_page_at_rest_is_paused_or_shows_the_present(protocol):
-    all_rests = rests(protocol, SEEDS)
+    all_rests = walks(protocol, SEEDS)["rests"]
     assert [rest for rest in all_rests if not is_truthful(rest, protocol)][:1] == []
     live = [rest for rest in all_rests if rest["state"] == "following"]
     assert len(all_rests) > len(live) > len(all_rests) / 2
     assert any(rest["down"] for rest in live)
     assert any(rest["isCut"] for rest in live)
+
+
+def requested_by(position, protocol):
+    """Return the instance or slot of the latest request up to a position, or None."""
+    requested = None
+    tried = set()
+    for event in log_of(protocol)[: position + 1]:
+        if event["event"] == "propose_received":
+            requested = event["instance"]
+        elif event["event"] in {"slot_opened", "leader_elected"}:
+            requested = event["slot"]
+        elif event["event"] == "commands_received":
+            tried = {(node, slot) for node, slot in tried if node != event["node"]}
+        elif event["event"] == "multi_round_persisted":
+            # A node's further elections in the same slot are retries.
+            attempt = event["node"], event["slot"]
+            requested = requested if attempt in tried else event["slot"]
+            tried.add(attempt)
+    return requested
+
+
+def is_about_one_subject(frame, protocol):
+    """Return whether a frame's parts agree, and only a request or the user chose their subject."""
+    if frame["caption"] not in {None, frame["ring"]}:
+        return False
+    if protocol == "single" and frame["command"] != str(frame["ring"]):
+        return False
+    requested = requested_by(frame["position"], protocol)
+    return not frame["isAutomatic"] or requested in {None, frame["ring"]}
+
+
+@pytest.mark.parametrize("protocol", PROTOCOLS)
+def test_ring_caption_and_commands_stay_with_the_latest_request(protocol):
+    frames = walks(protocol, SEEDS)["frames"]
+    assert [frame for frame in frames if not is_about_one_subject(frame, protocol)][:1] == []
+    automatic = [frame for frame in frames if frame["isAutomatic"]]
+    assert len({frame["ring"] for frame in automatic}) >= 6
+    # The walks have seen messages that were repeated in an instance or slot that the view had left.
+    events = [(frame["ring"], log_of(protocol)[frame["position"]]) for frame in automatic]
+    assert any(
+        event["event"] in {"learn_sent", "multi_prepare_sent"}
+        and event.get("instance", event.get("slot")) < shown
+        for shown, event in events
+    )
 
 
 @pytest.mark.parametrize("bug", PLANTED_BUGS)
@@ -112,7 +175,8 @@ def test_walks_find_a_planted_bug(bug, tmp_path):
         source = (web / path).read_text("utf-8")
         assert correct in source
         (web / path).write_text(source.replace(correct, wrong), "utf-8")
-    assert not all(is_truthful(rest, "single") for rest in rests("single", range(10), web))
+    rests = walks("single", range(10), web)["rests"]
+    assert not all(is_truthful(rest, "single") for rest in rests)
 
 
 def test_only_the_state_module_sets_playback():
