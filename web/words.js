@@ -119,6 +119,7 @@ export const words = {
     emptyLog: (name) => `${name} is empty: no event has been logged yet.`,
     badCompanion: (name) => `${name} is not JSON, so it cannot be shown. Run “paxos-lab check” on the folder to write it again.`,
     oddMembers: (name) => `${name} is invalid: its members must be node names, such as n1. Remove the file to open the log without it.`,
+    oddBefore: (name) => `${name} is invalid: its key “before” does not describe the state of nodes. Remove that key to open the run without it.`,
     notOpened: (what, reason) => `${what} could not be opened: ${reason}. This is a bug in the web UI.`,
     noSuchRun: (run) => `There is no run ${run} here. It may have been deleted. Choose another one.`,
     unreadableRuns: (problem) => `Not all runs could be read, so this list may be incomplete: ${problem}.`,

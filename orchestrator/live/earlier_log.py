@@ -1,7 +1,7 @@
 """The replicated log that Multi-Paxos nodes hold when a live run starts.
 
-It becomes the field ``before`` of ``live.json``, so that the web UI can draw nodes that are not
-new. It is for display only, and is no part of the run's event log.
+It becomes the field ``before`` of ``live.json`` and ``run.json``, so that the web UI can draw
+nodes that are not new. It is for display only, and is no part of the run's event log.
 """
 
 from collections.abc import Mapping, Sequence

@@ -148,8 +148,9 @@ class Ending:
         result = None
         try:
             with part.replaced():
+                classes = self._recorder.classes
                 result = collect(
-                    paths, self._cluster, record, report, classes=self._recorder.classes
+                    paths, self._cluster, record, report, classes=classes, extras=part.extras
                 )
                 if notes.steps:
                     data = self._recorder.scenario(record.run, self._situation.instances)

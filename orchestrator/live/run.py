@@ -236,6 +236,7 @@ class LiveRun:
             if instances
             else earlier_log(self._cluster, self._clients, self._present, self._record)
         )
+        recorder.record_earlier_state(self._before)
         if failure := recorder.log_failure:
             raise LabError(f"{failure}; make room in {LabPaths.shown(self._paths.logs)}")
 
@@ -407,6 +408,7 @@ class LiveRun:
             finally:
                 if self.live is not self.recorder.part.live:
                     self._before = before_next_part(self._before, self.recorder.watch.latest_slot)
+                    self.recorder.record_earlier_state(self._before)
                 self.live = self.recorder.part.live
         if self._replacing is not None:
             self._replacing.notice_admissions()

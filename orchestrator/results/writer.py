@@ -1,7 +1,7 @@
 """The end of a run: checking its events and writing its directory."""
 
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any, Final, Protocol
@@ -118,6 +118,7 @@ def collect(
     report_progress: Callable[[str], None] = lambda _: None,
     *,
     classes: ClassesFile | None = None,
+    extras: Mapping[str, Any] | None = None,
     amend: Callable[[list[Finding]], list[Finding]] = list,
 ) -> Result:
     """Check a run, write its directory and point ``logs/latest`` at it.
@@ -127,6 +128,7 @@ def collect(
     Args:
         report_progress: receives a message before each stage, since a long run takes a while.
         classes: the user's role classes, if the nodes ran them.
+        extras: further keys for ``run.json``.
         amend: corrects the results of the expectations before they are logged.
     """
     clear_leftovers(paths.logs)
@@ -147,6 +149,7 @@ def collect(
     with new_folder(paths, record.run) as staging:
         _write_events(staging, {node: [] for node in record.pieces} | record.backend.logs())
         description = _run_description(place, record) | classes_field(classes)
+        description |= extras or {}
         description["flow"] = asdict(FlowOptions.of(record, log_events))
         write_json(staging / "run.json", description)
         report_progress(f"Checking {events}.")

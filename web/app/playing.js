@@ -89,7 +89,7 @@ export const CHANGES = {
   previous: (now) => change.stepped(now, -1),
   nextPoint: (now) => change.turned(now, 1),
   previousPoint: (now) => change.turned(now, -1),
-  first: (now) => change.moved(now, 0),
+  first: change.rewound,
   last: (now) => (now.mode === "live" ? skippedToNow(now) : change.ended(now)),
   fit: change.fitted,
   in: (now) => change.zoomed(now, 1.35),

@@ -6,6 +6,7 @@
 
 /** @import {Catalogue, Line} from "./types.d.ts" */
 
+import { isValidBefore } from "./before.js";
 import { LINE_BYTES, LineLimits, exceeded, rowsOf } from "./limits.js";
 import { lineId, lineOf, problem } from "./lines.js";
 import { hasEarlyReply, merge } from "./order.js";
@@ -157,6 +158,7 @@ const MEMBER = /^n[1-9][0-9]{0,15}$/;
 export function runTable(files) {
   const table = companion(files, TABLE);
   if (membersOf(table).some((one) => typeof one !== "string" || !MEMBER.test(one))) throw new LogError(words.oddMembers(TABLE));
+  if (table?.before !== undefined && !isValidBefore(table.before)) throw new LogError(words.oddBefore(TABLE));
   return table;
 }
 

@@ -75,7 +75,7 @@ export class ValueColours {
   }
 }
 
-/** Return the values that the nodes held before a live run. @param {any} before untrusted @returns {Value[]} */
+/** Return the values that the nodes held before a live run. @param {any} before @returns {Value[]} */
 export function earlierValues(before) {
   return Object.values(before?.nodes ?? {})
     .flatMap((held) => [held?.learned?.value, held?.accepted?.value])

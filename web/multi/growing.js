@@ -22,7 +22,6 @@ const MAX_STOPS_BEHIND = 12;
  */
 export function startRun(catalogue, lines, meta, { verdict, why }) {
   const run = new MultiRun(catalogue, new MultiLog(), meta);
-  if (meta?.before) run.log.startFrom(meta.before, meta.members.length);
   for (const line of lines) run.log.add(line);
   run.judge(verdict, why);
   return run.openNow(run.log.route.slotAt(Infinity));

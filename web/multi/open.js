@@ -18,9 +18,9 @@ const PIECE_BYTES = 1 << 20;
  * @param {Catalogue} catalogue @param {{lines: Line[], torn: boolean}} read @param {Map<string, string>} files the accompanying files @param {string} name
  */
 export function openLines(catalogue, { lines, torn }, files, name) {
-  const log = new MultiLog();
-  for (const line of lines) log.add(line);
-  return opened(catalogue, log, torn, files, name);
+  const run = new MultiRun(catalogue, new MultiLog(), runTable(files));
+  for (const line of lines) run.log.add(line);
+  return opened(run, torn, files, name);
 }
 
 /**
@@ -32,6 +32,7 @@ export function openLines(catalogue, { lines, torn }, files, name) {
  */
 export async function openFile(catalogue, file, files, name, progress) {
   const log = new MultiLog(file);
+  const run = new MultiRun(catalogue, log, runTable(files));
   let end = 0;
   const reader = new LogReader(catalogue, file.name, [], (line, size) => {
     end += size;
@@ -43,20 +44,18 @@ export async function openFile(catalogue, file, files, name, progress) {
   }
   const torn = reader.finish() !== null;
   if (log.length === 0) throw new LogError(words.emptyLog(name));
-  return opened(catalogue, log, torn, files, name);
+  return opened(run, torn, files, name);
 }
 
 /**
- * @param {Catalogue} catalogue
- * @param {MultiLog} log
+ * @param {MultiRun} run
  * @param {boolean} torn
  * @param {Map<string, string>} files
  * @param {string} name
  * @returns {Promise<Opened>}
  */
-async function opened(catalogue, log, torn, files, name) {
-  const meta = runTable(files);
-  const run = new MultiRun(catalogue, log, meta);
+async function opened(run, torn, files, name) {
+  const { log, meta } = run;
   run.judge(companion(files, "verdict.json"), companion(files, "why.json"));
   run.latency = readLatency(files.get(LATENCY));
   const { timeline } = await run.locate({});

@@ -6,6 +6,7 @@
 /** @import {SlotView} from "./run.js" */
 
 import { LogError } from "../log/files.js";
+import { restOf } from "../log/timeline.js";
 import * as change from "../state/app.js";
 import { paused, slotEntered } from "../state/playback.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
@@ -68,7 +69,8 @@ export async function followRoute({ get, update, trouble }, settle) {
     const timeline = await run.open(wanted.slot, wanted.at);
     if (get().slotWanted !== wanted || get().timeline?.multi?.run !== run) return;
     const view = /** @type {SlotView} */ (timeline.multi);
-    const cursor = wanted.by === undefined ? view.entryAt(timeline, wanted.at) : view.cursorAt(wanted.at);
+    const entry = wanted.by === undefined ? view.entryAt(timeline, wanted.at) : view.cursorAt(wanted.at);
+    const cursor = wanted.isEnd ? restOf(timeline) : entry;
     update((now) => withSlot(slotEntered(now, timeline.length), timeline, cursor));
     if (wanted.by !== undefined) settle(wanted.by, cursor);
   } catch (error) {

@@ -67,8 +67,9 @@ export const FIRST = {
   /** @type {Timeline | null} */ timeline: null,
   cursor: -1, // index of the current event; -1 before the first
   instance: 0, // what is shown; 0 for all
-  // The Multi-Paxos slot and position to which playback is about to switch; `by` is the direction of Next or Back.
-  /** @type {{slot: number, at: number, by?: 1 | -1} | null} */ slotWanted: null,
+  // The Multi-Paxos slot and position to which playback is about to switch; `by` is the direction of Next or Back,
+  // and `isEnd` asks for the slot's last meaningful event.
+  /** @type {{slot: number, at: number, by?: 1 | -1, isEnd?: boolean} | null} */ slotWanted: null,
   staysInSlot: false, // whether playback keeps the selected Multi-Paxos slot
   playback: PAUSED,
   speed: 1,
@@ -276,11 +277,29 @@ export function moved(app, cursor) {
 }
 
 /**
+ * Return the Multi-Paxos slot that playback shows at a position, unless it is shown or the user keeps another.
+ * @param {App} app @param {number} position
+ */
+function otherSlotAt({ timeline, staysInSlot }, position) {
+  const slot = timeline?.multi?.run.log.route.slotAt(position);
+  return staysInSlot || slot === timeline?.multi?.slot ? undefined : slot;
+}
+
+/** Go to the first event of the run. @param {App} app @returns {App} */
+export function rewound(app) {
+  const slot = otherSlotAt(app, 0);
+  return { ...moved(app, 0), slotWanted: slot === undefined ? null : { slot, at: 0 } };
+}
+
+/**
  * Go to the last meaningful event, or from there to the very last one, which may only close the log.
  * @param {App} app @returns {App}
  */
 export function ended(app) {
   if (app.timeline === null) return app;
+  const end = (app.timeline.multi?.run.log.length ?? 0) - 1;
+  const slot = otherSlotAt(app, end);
+  if (slot !== undefined) return { ...app, slotWanted: { slot, at: end, isEnd: true } };
   const rest = restOf(app.timeline);
   return moved(app, app.cursor < rest ? rest : app.timeline.length - 1);
 }

@@ -4,7 +4,7 @@
 /** @import {App} from "./app.js" */
 
 import { violationAfter } from "../log/timeline.js";
-import { isAtEnd, isStaged, moved, regrown, slotExit, stepped, stopsTo, turned } from "./app.js";
+import { isAtEnd, isStaged, moved, regrown, rewound, slotExit, stepped, stopsTo, turned } from "./app.js";
 import { shownChallenge } from "./challenges.js";
 import { arrived, interrupted, isFollowing, isPlaying, paused, sought, started, wentLive } from "./playback.js";
 
@@ -17,9 +17,7 @@ export function isAdvancing(app) {
 export function playToggled(app) {
   if (app.timeline === null) return app;
   if (isAdvancing(app)) return paused(app);
-  if (!isAtEnd(app)) return started(app);
-  const first = app.staysInSlot ? undefined : app.timeline.multi?.run.log.route.slotAt(0);
-  return { ...started(moved(app, 0)), slotWanted: first === undefined ? null : { slot: first, at: 0 } };
+  return started(isAtEnd(app) ? rewound(app) : app);
 }
 
 /**

@@ -129,6 +129,12 @@ class Recorder:
         }
         self.part.write_table()
 
+    def record_earlier_state(self, before: Mapping[str, Any]) -> None:
+        """Save what the nodes held at the start of the current part, if anything."""
+        if before:
+            self.part.extras["before"] = before
+            self.part.write_table()
+
     def add_node(self, node: str, incarnation: int) -> None:
         """Record the events of a node that was unavailable, from its next start on."""
         for pieces in (self.record.pieces, self.part.pieces):

@@ -55,8 +55,16 @@ def test_a_run_opens_on_the_earlier_state_and_logs_a_refused_start(
             segment.write_bytes(intact)
             terminal.done("start n3")
             expect(node(page, "n3")).to_have_attribute("data-disk", "healthy")
-        terminal.done(write)
-        assert terminal.down()["verdict"] == "ok"
+            terminal.done(write)
+            assert terminal.down()["verdict"] == "ok"
+
+            # The saved run starts with the same picture.
+            saved = visit(f"#run={(tmp_path / 'logs/latest').resolve().name}", **CALM)
+            expect(node(saved, "n3")).to_be_visible()
+            saved.keyboard.press("Home")
+            expect(saved.locator("#say")).to_contain_text(earlier)
+            if protocol == "single":
+                expect(node(saved, "n3")).to_contain_text("learned apple")
     events = map(json.loads, (tmp_path / "logs/latest/events.jsonl").read_bytes().splitlines())
     (refusal,) = (event for event in events if event.get("exit_code") == 3)
     assert (refusal["event"], refusal["of"]) == ("node_exited", "n3")

@@ -60,6 +60,21 @@ def test_the_picker_selects_slots_and_the_link_restores_them(visit):
     expect_slot(page, 3)
 
 
+def test_end_and_home_cross_slots_unless_the_user_stays_in_one(visit):
+    page = visit("#run=gap&slot=2")
+    expect_slot(page, 2)
+    page.keyboard.press("End")
+    expect_slot(page, int(page.locator(".slot-picker").get_attribute("data-last-slot")))
+    expect(page.get_by_role("button", name="Next", exact=True)).to_be_disabled()
+    page.keyboard.press("Home")
+    expect_slot(page, 1)
+    page.locator(".slot-stay input").check()
+    page.locator("#say").click()
+    page.keyboard.press("End")
+    expect(page.get_by_role("button", name="Next", exact=True)).to_be_disabled()
+    expect_slot(page, 1)
+
+
 def test_a_violation_opens_at_its_slot_with_the_runs_verdict(visit):
     _, verdict = violating("no-sessions")
     slots = {violation["instance"] for violation in verdict["violations"]}

@@ -1,4 +1,4 @@
-// The store from before a live run, which the server reads from the nodes: `before.store` in live.json.
+// The store from before a live run, which the server reads from the nodes: `before.store` in live.json and run.json.
 
 import { Model } from "./model.js";
 import { changeOf } from "./writes.js";

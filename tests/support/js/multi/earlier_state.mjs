@@ -18,6 +18,19 @@ const ANSWERS = {
     const timeline = buildTimeline(catalogue, { lines, meta: { members, before }, verdict: null });
     return values.map((value) => styleOf(timeline.values, value).index);
   },
+  async saved() {
+    // lit-html and the stage's modules look at the browser when they are loaded.
+    globalThis.document ??= { createTreeWalker: () => ({}) };
+    globalThis.matchMedia ??= () => ({ matches: false });
+    const { openLines } = await import("../../../../web/multi/open.js");
+    const files = new Map([["run.json", JSON.stringify({ members, before })]]);
+    try {
+      const { log } = (await openLines(catalogue, { lines, torn: false }, files, "run")).timeline.multi.run;
+      return { store: pairsOf(log.stores.at("n1", 0)) };
+    } catch (error) {
+      return { error: error.message };
+    }
+  },
   log() {
     const log = new MultiLog();
     if (before) log.startFrom(before, members.length);
@@ -35,4 +48,4 @@ const ANSWERS = {
     };
   },
 };
-process.stdout.write(JSON.stringify(ANSWERS[ask]()));
+process.stdout.write(JSON.stringify(await ANSWERS[ask]()));

@@ -2,6 +2,8 @@
 
 import json
 
+import pytest
+
 from orchestrator.live.earlier_store import store_fields
 from paxos.multi_protocol.commands import decode_batch
 from paxos.multi_protocol.store import Store
@@ -33,6 +35,11 @@ def stored(*batches):
 
 def shown(before, *lines):
     return ask_node(SCRIPT, {"ask": "log", "before": before, "lines": lines})
+
+
+def opened(before):
+    lines = [event("multi_round_persisted", slot=2, round=2, number=1)]
+    return ask_node(SCRIPT, {"ask": "saved", "before": before, "lines": lines})
 
 
 def test_running_nodes_show_their_slots_and_a_minority_vote_is_not_chosen():
@@ -119,3 +126,17 @@ def test_disk_shows_its_earlier_state_until_the_node_writes():
         {"memory": new, "disk": old},
         {"memory": new, "disk": new},
     ]
+
+
+def test_saved_run_starts_from_the_state_in_its_description():
+    nodes = {"n1": {"promised": "1.n1", "leads": None, "applied_slot": 1, "proposals": [RED]}}
+    before = {"slot": 1, "nodes": nodes, "store": stored(RED["value"])}
+    assert opened(before) == {"store": {"colour": "red"}}
+
+
+@pytest.mark.parametrize(
+    "before",
+    [None, {}, {"nodes": {"n1": 5}}, {"nodes": {}, "slot": "1"}, {"nodes": {}, "store": {}}],
+)
+def test_invalid_earlier_state_in_a_saved_run_is_reported(before):
+    assert "run.json is invalid" in opened(before)["error"]
