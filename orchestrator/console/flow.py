@@ -50,7 +50,7 @@ _DISK_EVENTS: Final = frozenset(
 )
 _GROUP_KEY: Final = attrgetter("text", "instance", "hub", "fate")
 _BLANK_DISK: Final[Event] = {"promised": NO_BALLOT, "accepted": None}
-_LOST_DISKS: Final = {"lose": "disk lost", "corrupt": "disk damaged"}
+LOST_DISKS: Final = {"lose": "disk lost", "corrupt": "disk damaged"}
 
 
 class Flow:
@@ -254,10 +254,11 @@ class Flow:
         return self._append(row)
 
     def _request(self, sent: Event) -> Row:
-        row = self._group(_message_row(sent, sent["node"], sent["to"]))
+        row = self._group(message_row(sent, sent["node"], sent["to"]))
         if "wanted" in sent and not row.messages:
             # The key moment of Paxos: the proposer gives up its own value.
             note = Row(Kind.NOTE, _adoption_text(sent), row.instance, ballot=row.ballot)
+            note.events.add(event_id_of(sent))
             self._section.insert(self._section.index(row), note)
         name = event_id_of(sent)
         row.messages.add(name)
@@ -277,7 +278,7 @@ class Flow:
         is_required = event_id_of(event) in self.required
         if is_ignored and kind != "nack" and not is_required:
             return None
-        new = _message_row(event, event["source"], event["node"])
+        new = message_row(event, event["source"], event["node"])
         if is_ignored and kind != "nack":
             new.text += ", ignored"
         row = self._group(new, moves=new.is_reply and not is_ignored)
@@ -325,7 +326,7 @@ class Flow:
         name = event["message"]
         fate = _FATES[event["event"]]
         sent = self._sent[name]
-        new = _message_row(sent, sent["node"], sent["to"])
+        new = message_row(sent, sent["node"], sent["to"])
         peers = set(new.peers)
         row = None
         if fate == "released":
@@ -351,7 +352,7 @@ class Flow:
         fault = event.get("fault", "")
         is_applied = event["event"] == "fault_applied"
         is_undone = event["event"] == "fault_undone"
-        if is_applied and (lost := _LOST_DISKS.get(event["detail"].get("fault"))):
+        if is_applied and (lost := LOST_DISKS.get(event["detail"].get("fault"))):
             self._lost_disks |= dict.fromkeys(event["targets"], lost)
         # Other rows show these: held messages, a restart, or the failpoint that killed a node.
         is_shown_elsewhere = (
@@ -436,16 +437,17 @@ def _kind_of(event: Event, suffix: str) -> str | None:
     return kind if kind in _REQUESTS | _REPLIES else None
 
 
-def _message_row(event: Event, source: str, to: str) -> Row:
+def message_row(event: Event, source: str, to: str) -> Row:
+    """Return the row of one message, given the event that sends or receives it."""
     kind = event["event"].partition("_")[0]
     ballot = event["ballot"]
     if kind == "promise":
         report = "nothing accepted" if event["accepted"] is None else "reports "
-        text = f"Promise({ballot}), {report}{_proposal_text(event['accepted'])}"
+        text = f"Promise({ballot}), {report}{proposal_text(event['accepted'])}"
     elif kind == "nack":
         text = f"Nack({ballot}), already promised {display_text('promised', event['promised'])}"
     elif kind in {"accept", "learn"}:
-        text = kind.title() + _proposal_text(event)
+        text = kind.title() + proposal_text(event)
     else:
         text = f"{kind.title()}({ballot})"
     is_reply = kind in _REPLIES
@@ -453,7 +455,8 @@ def _message_row(event: Event, source: str, to: str) -> Row:
     return Row(Kind.MESSAGE, text, event["instance"], hub, is_reply, ballot, {peer})
 
 
-def _proposal_text(proposal: Event | None) -> str:
+def proposal_text(proposal: Event | None) -> str:
+    """Return a ballot and a value in parentheses, or an empty text for ``None``."""
     return "" if proposal is None else f"({proposal['ballot']}, {show('value', proposal['value'])})"
 
 
@@ -462,7 +465,7 @@ def disk_text(disk: Event | None) -> str:
     disk = disk or _BLANK_DISK
     promised = display_text("promised", disk["promised"])
     learned = f", learned {show('value', disk['learned']['value'])}" if disk.get("learned") else ""
-    return f"promised {promised}, accepted {_proposal_text(disk['accepted']) or 'nothing'}{learned}"
+    return f"promised {promised}, accepted {proposal_text(disk['accepted']) or 'nothing'}{learned}"
 
 
 def _adoption_text(sent: Event) -> str:

@@ -31,7 +31,7 @@ from paxos.runner import run_table
 from paxos.runner.run import RunRecord
 from paxos.scenario import Finding, IndexedEvents, Run, check_expectations
 
-_ALL_STEPS: Final = "every step came to its end"
+ALL_STEPS: Final = "every step came to its end"
 
 
 class Place(Protocol):
@@ -224,7 +224,7 @@ def _check_expectations(
     run = Run(place.members, events, operations, rows, end_state(record, merged))
     count = len(record.scenario.steps)
     noun = "step"
-    expected = _ALL_STEPS
+    expected = ALL_STEPS
     if record.command_count is not None:
         # A live run has no planned steps, so the only expectation is that faults were undone.
         count = record.command_count

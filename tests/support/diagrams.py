@@ -21,7 +21,6 @@ class Item:
 
     text: str
     ends: str = ""
-    is_crossed: bool = False
 
 
 @dataclass(frozen=True)
@@ -51,8 +50,10 @@ def rendered(markdown: str) -> Document:
     texts = []
     for block, token in pairwise(tokens):
         if token.type == "inline":
-            assert (block.tag, block.level) in {("h1", 0), ("p", 0), ("th", 3), ("td", 3)}
-            assert {child.type for child in token.children} <= {"text"}, token.content
+            assert (block.tag, block.level) in {("h1", 0), ("p", 0), ("p", 2), ("th", 3), ("td", 3)}
+            children = [child for child in token.children if child.content or child.type != "text"]
+            kinds = [child.type for child in children]
+            assert kinds in (["text"], ["strong_open", "text", "strong_close"]), token.content
             texts.append("".join(child.content for child in token.children))
     assert "html_block" not in {token.type for token in tokens}
     pictures = ask_node("diagram/mermaid.mjs", [t.content for t in tokens if t.info == "mermaid"])
@@ -71,7 +72,6 @@ def _items(svg: str) -> list[Item]:
         elif group.get("class") == "message":
             head = group.find("*[@class='arrowhead']")
             ends = group.get("data-id").removeprefix("m:").partition("#")[0]
-            item = Item(text, ends, is_crossed=head.tag.endswith("polyline"))
             top = fmean(float(point.split(",")[1]) for point in head.get("points").split())
-            placed.append((top, item))
+            placed.append((top, Item(text, ends)))
     return [item for _, item in sorted(placed, key=lambda pair: pair[0])]

@@ -123,8 +123,9 @@ export const shareWords = {
   picture: "Space-time diagram",
   /** @param {number} rows */
   inRows: (rows) => (rows === 1 ? "" : `The diagram continues over ${rows} rows.`),
-  legend:
-    "Prepare and Promise are thin, Accept and Accepted thick, Learn is dash and dot, a Nack dotted. Each value has its own colour. Requests are solid, replies dashed. A square on a Promise is the value that it reports. × ends a message that was lost, and hatching is a partition. A diamond is a promise, and a square is an accepted proposal: hollow in memory, filled on disk.",
+  /** @param {string} learn the name of the message that reports a chosen value */
+  legend: (learn) =>
+    `Prepare and Promise are thin, Accept and Accepted thick, ${learn} is dash and dot, a Nack dotted. Each value has its own colour. Requests are solid, replies dashed. A square on a Promise is the value that it reports. × ends a message that was lost, and hatching is a partition. A diamond is a promise, and a square is an accepted proposal: hollow in memory, filled on disk.`,
   /** @param {string} moment @param {string} instance */
   acceptors: (moment, instance) => `Acceptors at ${moment}${instance === "" ? "" : `, instance ${instance}`}`,
   memory: "memory",

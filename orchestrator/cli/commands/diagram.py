@@ -1,20 +1,23 @@
 """The ``diagram`` command, which prints a recorded run as Markdown."""
 
+import shlex
 import sys
 from pathlib import Path
 
 import click
 
 from orchestrator.cli.commands.runs import complete_run
-from orchestrator.console.diagram import markdown_of
+from orchestrator.console.slides.document import markdown_of
 from orchestrator.results.flow_options import FlowOptions
 from orchestrator.results.latest import is_idle, latest_run, newer_unfinished_run, store_histories
 from orchestrator.results.store import kept_runs
 from orchestrator.results.truncated import is_truncated
 from orchestrator.results.whole_run import PartSafety, whole_run_of
+from orchestrator.utils.command_hints import command
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.permissions import read_problem
+from orchestrator.utils.wrapping import text_width, wrapped
 from paxos.check import needs_shards
 from paxos.checker import VIOLATED, LogFormatError, check_path, log_files, merge, whole_events
 
@@ -24,9 +27,11 @@ from paxos.checker import VIOLATED, LogFormatError, check_path, log_files, merge
 def diagram_command(run: str | None) -> None:
     """Print a run as a Mermaid sequence diagram, in Markdown.
 
-    RUN is the name of a run, its directory, or a .jsonl file. It defaults to the latest run. The
-    diagram has the captions, faults and messages that the terminal shows, and a table lists what
-    the acceptors hold. A long run gets several diagrams.
+    RUN is the name of a run, its directory, or a .jsonl file. It defaults to the latest run. Each
+    message is drawn where it arrives. A table lists what each acceptor promised, accepted and
+    refused, and the scenario's expectations follow. A long run gets several diagrams.
+
+    Save the output in a .md file, or paste it into GitHub, Marp or reveal.js.
     """
     path = _find_run(LabPaths.from_environment(), run)
     whole_run = whole_run_of(path)
@@ -57,6 +62,17 @@ def diagram_command(run: str | None) -> None:
     if whole_run is not None:
         whole_run = whole_run.with_result(PartSafety.of_verdict(verdict.run, verdict.as_json()))
         print(f"\nThis is one of several parts of a run. {whole_run.sentence()}")
+    if sys.stdout.isatty():
+        print(f"\n{_next_step(run)}", file=sys.stderr)
+
+
+def _next_step(run: str | None) -> str:
+    again = command(shlex.join(["paxos-lab", "diagram", *([run] if run else [])]))
+    text = (
+        f"This is Markdown. To see the pictures, save it with `{again} > slides.md`, and open "
+        "that file in a viewer that draws Mermaid, such as GitHub or Marp."
+    )
+    return "\n".join(wrapped(text, text_width()))
 
 
 def _find_run(paths: LabPaths, name: str | None) -> Path:

@@ -511,9 +511,10 @@ class MultiFlow:
             awaited = self._applied.get(node, 0) + 1
             earlier = awaited, event["ballot"]
             if awaited < slot and earlier not in self._facts.counted_votes:
-                self._note(
+                note = self._note(
                     f"{node} cannot apply slot {slot_name(slot)} before slot {slot_name(awaited)}."
                 )
+                note.events.add(event_id_of(event))
         return row
 
     def _remark_on_reply(self, event: Event, remark: str) -> SlotRow | None:

@@ -1,0 +1,1 @@
+"""A recorded run as Markdown with Mermaid diagrams, for `paxos-lab diagram`."""
