@@ -22,6 +22,7 @@ import { narrate } from "../log/narration.js";
 import { shortText } from "../log/values.js";
 import { partitionText } from "../spacetime/partitions.js";
 import { ShareError, lineOf, pace } from "../utils/pace.js";
+import { words as base } from "../words.js";
 import { shareWords as words } from "./words.js";
 
 /** With more events, the file would have hundreds of megabytes. */
@@ -145,7 +146,9 @@ function named(node, pid) {
 
 /** Return a short name for an event. @param {Line} line */
 function nameOf(line) {
-  const kind = words.eventName(line.event);
+  // The view of a Multi-Paxos slot has a Learn in place of each message that reports the choice.
+  const carried = line.carrier && base.messageName({ kind: "learn", carrier: line.carrier }).toLowerCase();
+  const kind = words.eventName(carried ? line.event.replace("learn", carried) : line.event);
   const about = line.ballot ?? line.timer ?? line.fault ?? line.of ?? "";
   return about === "" ? kind : `${kind} ${about}`;
 }

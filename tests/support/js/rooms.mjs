@@ -9,6 +9,7 @@ import { shared } from "../../../web/compare/view.js";
 import { formatQuery, parseQuery } from "../../../web/find/query.js";
 import { matches } from "../../../web/find/search.js";
 import { findWords } from "../../../web/find/words.js";
+import { openFiles } from "../../../web/log/files.js";
 import { lineOf } from "../../../web/log/lines.js";
 import { openTexts } from "../../../web/open/log.js";
 import { buildTimeline, extended, withVerdict } from "../../../web/log/timeline.js";
@@ -71,6 +72,23 @@ const answers = {
     const cursor = request.cursor ?? timeline.length - 1;
     const pictures = svgRows(viewOf(timeline, {}), REPORT_PALETTE, { ids: "picture-" });
     return reportOf({ name: request.name ?? "run", timeline, cursor, instance: timeline.instances[0] ?? 0, meta: request.meta ?? null, pictures, theme: "light" });
+  },
+  /** The exports that name messages, for a log of either protocol. */
+  async named() {
+    // lit-html and the stage's modules look at the browser when they are loaded.
+    globalThis.document ??= { createTreeWalker: () => ({}) };
+    globalThis.matchMedia ??= () => ({ matches: false });
+    const { openLines } = await import("../../../web/multi/index.js");
+    const texts = new Map([["events.jsonl", request.log]]);
+    const run = openFiles(catalogue, texts, "run");
+    const { timeline } = await (request.protocol === "multi" ? openLines(catalogue, run, texts, "run") : openTexts(catalogue, texts, "run"));
+    const about = { name: "run", timeline, cursor: timeline.length - 1, instance: timeline.instances[0], meta: null, theme: "light" };
+    return {
+      picture: pictureOf(timeline, {}),
+      report: await reportOf({ ...about, pictures: [] }),
+      trace: (await traceParts(timeline, { title: "run" })).join(""),
+      shiviz: await shivizLog(timeline),
+    };
   },
   /** The log of files, as it is exported; judged in between, as it is in a tab. */
   async exported() {

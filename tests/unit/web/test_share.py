@@ -14,6 +14,7 @@ import pytest
 from orchestrator.scenarios.files import FOLDER
 from paxos.events import Event, event_id_of, narrate
 from paxos.sandbox import run as run_in_python
+from tests.released.random_recipes import User
 from tests.support.core.big_log import log_lines
 from tests.support.web.drawing import SVG
 from tests.support.web.server import recorded, scripted
@@ -230,6 +231,25 @@ class TestCanvas:
         assert group.get("data-line") == "n1/1/2"
         assert group.findtext(f"{SVG}title") == "tells <n1/1/2>"
         assert len(list(group.iter(f"{SVG}path"))) == 1
+
+
+@pytest.mark.parametrize(
+    ("protocol", "step", "name", "other_name"),
+    [
+        ("single", {"propose": {"at": "n1", "value": "X"}}, "Learn", "Commit"),
+        ("multi", {"put": {"at": "n1", "key": "k", "value": "X"}}, "Commit", "Learn"),
+    ],
+)
+def test_exports_name_the_message_of_the_protocol(protocol, step, name, other_name) -> None:
+    user = User("3.0.0", 1, is_manual=False, protocol=protocol)
+    user.move(step)
+    exports = ask("named", protocol=protocol, log=user.result["lines"])
+    assert name in exports["picture"]
+    assert name in exports["report"]
+    for export, text in exports.items():
+        assert not re.findall(
+            rf".{{0,40}}\b(?:{other_name}\b|{other_name.lower()} sent).{{0,40}}", text
+        ), export
 
 
 class TestReport:
