@@ -3,7 +3,7 @@
 /** @import {Value} from "../log/types.d.ts" */
 /** @import {ValueStyles} from "../log/values.js" */
 
-import { briefText, isCheck, isPulse, isUpkeep, shortData } from "../log/commands.js";
+import { briefText, isCheck, isPulse, isUpkeep, shortData, votersLabel } from "../log/commands.js";
 import { parsed } from "../log/files.js";
 import { isOfKind, valueKey } from "../log/lines.js";
 import { printable } from "../log/narration.js";
@@ -23,14 +23,6 @@ const MAX_BRIEF_CHARS = 40;
  */
 const isInternal = (command) => isCheck(command) || (command.op === "get" && command.key === "paxos-lab/replace");
 
-/** Shorten `n1 n2 n3 n5` to `n1–n3 n5`, because a name that is cut off would hide the change. @param {string} names */
-function withRanges(names) {
-  const nodes = names.split(" ");
-  const follows = (/** @type {number} */ index) => nodes[index] === `n${Number(nodes[index - 1]?.slice(1)) + 1}`;
-  const marked = nodes.map((node, index) => (index > 0 && follows(index) && follows(index + 1) ? "–" : node));
-  return marked.join(" ").replace(/(?: –)+ /g, "–");
-}
-
 /** Cut out the middle of a long text, because related keys and values often differ only at their end. @param {Value} value @param {number} maxChars */
 function withBothEnds(value, maxChars) {
   const letters = [...valueText(value)];
@@ -44,7 +36,7 @@ function commandName(command) {
   const { op, key, value } = command;
   if (isInternal(command)) return words.internalRead;
   if (isPulse(command)) return words.pulse;
-  if (op === "voters") return shortText(`${op} ${withRanges(valueText(value ?? ""))}`, MAX_BRIEF_CHARS);
+  if (op === "voters") return shortText(votersLabel(valueText(value ?? "")), MAX_BRIEF_CHARS);
   const brief = briefText(command, shortData(MAX_KEY_CHARS));
   if (brief !== null) return shortText(brief, MAX_BRIEF_CHARS);
   // etcd's clients send a zero byte for the lowest key.

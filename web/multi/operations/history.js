@@ -5,7 +5,7 @@
 
 /** @import {Line, Value} from "../../log/types.d.ts" */
 
-import { briefText, isCheck, isUpkeep, shortData, txnText } from "../../log/commands.js";
+import { briefText, isCheck, isUpkeep, shortData, txnText, votersLabel } from "../../log/commands.js";
 import { addTo, countWhile } from "../../log/lists.js";
 import { compactText } from "./text.js";
 
@@ -53,7 +53,7 @@ function textsOf(command) {
   return brief === null
     ? null
     : {
-        brief: compactText(brief),
+        brief: compactText(command.op === "voters" ? votersLabel(String(command.value)) : brief),
         full: command.txn === undefined ? compactText(brief) : txnText(command.txn, fullData, "="),
       };
 }

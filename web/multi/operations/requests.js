@@ -38,7 +38,9 @@ export function requestsAt(view, cursor, isExact) {
     /** @type {ClientRequest["outcome"]} */
     const outcome = isOver ? result : isLost ? "lost" : "waiting";
     const [asked, reply] = [callLabel(operation, MAX_BATCH_CHARS), replyLabel(operation, MAX_BATCH_CHARS)];
-    return [{ node, asked, outcome, reply: outcome === "ok" ? reply : null, at: isOver ? ended : start }];
+    // Every name in a list of voters matters.
+    const maxChars = operation.op === "voters" ? MAX_BATCH_CHARS : MAX_CHARS;
+    return [{ node, asked, maxChars, outcome, reply: outcome === "ok" ? reply : null, at: isOver ? ended : start }];
   });
   // The ring draws only each node's latest request.
   const drawn = [
@@ -46,9 +48,9 @@ export function requestsAt(view, cursor, isExact) {
   ];
   const calls = drawn.map(({ asked }) => asked);
   const replies = drawn.flatMap(({ reply }) => reply ?? []);
-  return requests.map(({ asked, reply, ...request }) => ({
+  return requests.map(({ asked, maxChars, reply, ...request }) => ({
     ...request,
-    asked: shortenedTo(asked, calls, MAX_CHARS),
+    asked: shortenedTo(asked, calls, maxChars),
     reply: reply === null ? null : shortenedTo(reply, replies, MAX_CHARS),
   }));
 }

@@ -29,6 +29,7 @@ const moments = [...new Set(route.stops.map(({ slot }) => slot))].flatMap((slot)
     slot: multi.name,
     kind: turn.kind,
     caption: captionOf(app, turn).parts.map((part) => part.value ?? part).join(""),
+    requests: multi.requestsAt(turn.at, true).map(({ asked }) => asked),
     voters: votersOf(timeline),
     quorum: quorum(timeline, 2),
     counted: multi.disjointCounts.filter(({ cursor }) => cursor <= turn.at).map(({ acceptors }) => acceptors),

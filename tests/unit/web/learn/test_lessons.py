@@ -4,6 +4,7 @@ import json
 import re
 import shutil
 from collections.abc import Iterator
+from itertools import pairwise
 from pathlib import Path
 from typing import Any
 
@@ -79,6 +80,21 @@ def test_every_step_has_its_texts(room: dict[str, Any]) -> None:
             assert 0 <= place["question"]["right"] < count, place["key"]
             # What is to be predicted lies ahead.
             assert place["then"]["at"] > place["scene"]["at"], place["key"]
+
+
+def test_a_caption_gives_the_number_of_nodes_when_it_changes(
+    room: dict[str, Any], stories: Path
+) -> None:
+    def node_count(place: dict[str, Any]) -> int:
+        run_json = (stories / place["scene"]["story"] / "run.json").read_text("utf-8")
+        return len(json.loads(run_json)["members"])
+
+    names = {3: "three", 4: "four", 5: "five"}
+    for lesson in room["exhibits"]:
+        counts = [node_count(place) for place in places_of(room, f"exhibit/{lesson['id']}")]
+        for (before, count), caption in zip(pairwise(counts), lesson["texts"][1:], strict=True):
+            if count != before:
+                assert re.search(rf"{names[count]} (nodes|acceptors)", caption), caption
 
 
 def test_every_recipe_runs_without_a_refusal(room: dict[str, Any]) -> None:

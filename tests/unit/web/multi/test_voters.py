@@ -84,6 +84,13 @@ def test_playback_shows_the_new_voters_after_the_leader_has_removed_itself() -> 
     assert played(events_of(run_of(parse("leader", scenario))))["shown"] == ["n2", "n3"]
 
 
+def test_a_clients_request_names_all_new_voters() -> None:
+    requests = {text for moment in played(growth())["moments"] for text in moment["requests"]}
+    changes = {text for text in requests if text.startswith("voters")}
+    assert "voters n1\u2013n5" in changes
+    assert not [text for text in changes if "…" in text]
+
+
 def test_ring_and_grid_count_only_a_slots_voters() -> None:
     chosen = played(growth())["chosen"].values()
     assert all(slot["grid"] == slot["ring"] and len(slot["grid"]) == 1 for slot in chosen)
