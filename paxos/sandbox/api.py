@@ -103,7 +103,12 @@ def _dispatch(request: Any, stories: Stories, on_check: Callable[[str], object] 
             ),
             b"",
         ),
-        "answers": lambda: (check_answers(_sources(request, "sources"), stories, on_check), b""),
+        "answers": lambda: (
+            check_answers(
+                _sources(request, "sources"), stories, on_check, _names(request, "checked")
+            ),
+            b"",
+        ),
         "answers_file": lambda: ({"file": file_text(_sources(request, "sources"))}, b""),
         "run_answers": lambda: _run_answers(
             request.get("recipe"), _sources(request, "sources"), stories
@@ -132,6 +137,13 @@ def _text(request: Mapping[str, Any], name: str) -> str:
     if not isinstance(text, str):
         raise SandboxError(f"{name} must be a string")
     return text
+
+
+def _names(request: Mapping[str, Any], name: str) -> list[str]:
+    names = request.get(name, [])
+    if not isinstance(names, list) or not all(isinstance(item, str) for item in names):
+        raise SandboxError(f"{name} must be a list of the names of exercises")
+    return names
 
 
 def _sources(request: Mapping[str, Any], name: str) -> dict[str, str]:

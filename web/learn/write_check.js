@@ -9,15 +9,17 @@ import { exerciseId, recordResult, recordSolution, solutionOf, WRITE_KEY } from 
 import { focusEditor } from "./editor.js";
 import { recordPass } from "./shown_solution.js";
 import { runCheck } from "./workbench.js";
-import { draftOf, isCopied, solutions } from "./write_drafts.js";
+import { draftOf, isCopied, recordChecked, solutions } from "./write_drafts.js";
 import { openViolation } from "./write_run.js";
 
 /** Return the check of an exercise, which also records a pass. @param {Course} course @param {Exercise} exercise @returns {Task["check"]} */
 export const checkOf = (course, exercise) => async (engine, source, signal, onCheck) => {
   const { name, solution } = exercise;
-  const found = await engine.exercise(name, source, solutions(course), signal, onCheck);
+  const others = solutions(course);
+  const found = await engine.exercise(name, source, others, signal, onCheck);
   if (found.passed) {
     recordSolution(name, found.source, source);
+    recordChecked(course, name, { ...others, [name]: found.source });
     recordPass(exerciseId(name), source, solution);
   }
   if (course.exercises.every((one) => solutionOf(one.name) !== null)) {

@@ -6,6 +6,7 @@
 
 import { MULTI_LESSONS } from "../lessons/multi_lessons.js";
 import { checkChanged, guided, learned, learnHash, NO_RESULT } from "../state/learn.js";
+import { solutionOf } from "../state/progress.js";
 import { download } from "../utils/download.js";
 import { prose } from "../utils/prose.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
@@ -14,13 +15,24 @@ import { canRunCode } from "./next_steps.js";
 import { words } from "./words.js";
 import { checkStatus, runCheck, stopButton } from "./workbench.js";
 import { atFaultButton } from "./write_at_fault.js";
-import { draftOf, hasUnpassedDraft, isCopied, numbersOf, solutions } from "./write_drafts.js";
+import {
+  checkedExercises,
+  draftOf,
+  hasUnpassedDraft,
+  isCopied,
+  numbersOf,
+  recordChecked,
+  solutions,
+} from "./write_drafts.js";
 import { runMineButton } from "./write_sandbox.js";
 
 const texts = words.write;
 
 /** The start of an unindented definition with its decorators, of an import, or of an assignment. */
 const STATEMENT_START = /^(?<!^@.*\n)(?=@|(?:def|class|import|from) |\w+(?::.+)? *=)/m;
+
+/** The answers that last passed together, as JSON, and their result. @type {{sources: string, answer: any} | null} */
+let lastPassed = null;
 
 /** Return the code that goes into the file, by exercise. @param {App} app @param {Course} course @returns {Record<string, string>} */
 function sourcesOf({ learn }, course) {
@@ -73,8 +85,13 @@ function contents({ learn }, acts, course, open) {
   const summary = hasDrafts ? texts.withDrafts(open) : open.length === 0 ? complete : texts.unsolved(open);
   const toggle = () =>
     acts.update((now) => checkChanged(learned(now, { includesDrafts: !now.learn.includesDrafts }), NO_RESULT));
+  const edited = numbersOf(course, (exercise) => hasUnpassedDraft(exercise) && solutionOf(exercise.name) !== null);
+  const leftOut = unpassed.filter((number) => !edited.includes(number));
+  const sentences = hasDrafts
+    ? [texts.included(unpassed)]
+    : [edited.length > 0 ? texts.edited(edited) : "", leftOut.length > 0 ? texts.leftOut(leftOut) : ""];
   const warning = html`<div class="reveal warn" data-unpassed=${unpassed.join(" ")}>
-    <p>${texts.unpassed(unpassed, hasDrafts)}</p>
+    <p>${sentences.join(" ")}</p>
     <label><input type="checkbox" .checked=${hasDrafts} @change=${toggle} /> ${texts.includeDrafts}</label>
   </div>`;
   return html`<p data-unsolved=${open.length} data-copied=${copied.join(" ")}>${summary}</p> ${unpassed.length === 0 ? nothing : warning}`;
@@ -90,14 +107,22 @@ async function checkAndSave(acts, course) {
   acts.update((now) => ({ ...now, trouble: null }));
   const currentSources = () => JSON.stringify(sourcesOf(acts.get(), course));
   const [sources, page] = [currentSources(), learnHash(acts.get())];
+  const answers = /** @type {Record<string, string>} */ (JSON.parse(sources));
+  const names = Object.keys(answers);
+  const checked = checkedExercises(course, answers);
+  const hasPassed = names.every((name) => answers[name] === solutionOf(name));
   let file = "";
   /** @type {import("./workbench.js").Task["check"]} */
   const check = async (engine, _, signal, onCheck) => {
-    const answer = await engine.answers(JSON.parse(sources), signal, onCheck);
-    if (answer.passed) file = answer.file;
+    const known = lastPassed?.sources === sources ? lastPassed.answer : null;
+    const answer = known ?? (await engine.answers(answers, { checked, hasPassed }, signal, onCheck));
+    if (!answer.passed) return answer;
+    for (const name of names) recordChecked(course, name, answers);
+    lastPassed = { sources, answer };
+    file = answer.file;
     return answer;
   };
-  const repeatCount = Object.keys(JSON.parse(sources)).length + 1;
+  const repeatCount = names.length - checked.length + 1;
   await runCheck(acts, currentSources, check, { repeatCount, prefix: texts.beforeDownload(course.file) });
   const isEdited = currentSources() !== sources;
   if (file !== "" && !isEdited) save(course, file);

@@ -38,13 +38,16 @@ export const write = {
   /** @param {number[]} numbers the exercises that are empty */
   withDrafts: (numbers) =>
     `The file has the code in your editors.${numbers.length === 0 ? "" : ` Empty in the file: ${exercises(numbers)}.`}`,
-  /** @param {number[]} numbers @param {boolean} isIncluded */
-  unpassed: (numbers, isIncluded) =>
-    `Your latest code for ${exercises(numbers)} has not passed, ${isIncluded ? "but it is in the file" : "so the file leaves it out"}.`,
+  /** @param {number[]} numbers */
+  included: (numbers) => `Your latest code for ${exercises(numbers)} has not passed, but it is in the file.`,
+  /** @param {number[]} numbers the exercises that have never passed */
+  leftOut: (numbers) => `Your code for ${exercises(numbers)} has not passed, so the file leaves it out.`,
+  /** @param {number[]} numbers the exercises that were edited after they had passed */
+  edited: (numbers) => `For ${exercises(numbers)}, the file has the version that passed, without your later edits.`,
   includeDrafts: "Include the code that has not passed",
   /** @param {string} file */
   download: (file) => `Download ${file}`,
-  checkedFirst: "Your answers are first checked one by one, and then together.",
+  checkedFirst: "Your answers are first checked together.",
   notChecked: "Without Pyodide, your answers cannot be checked together here. The command below does that.",
   /** @param {string} file */
   beforeDownload: (file) => `Preparing the download of ${file}. `,

@@ -17,7 +17,7 @@ export const CONDITION_NAMES = Object.keys(CONDITIONS);
 export const SIZES = [3, 4, 5, 7, 9];
 const SEED_MOST = 999_999;
 /** The version in pyproject.toml. Only Multi-Paxos recipes name it, because single-decree runs never change. */
-const RELEASE = "3.1.0";
+export const RELEASE = "3.1.0";
 
 /** @param {Partial<Recipe>} part @returns {Recipe} */
 export function recipe(part) {

@@ -13,6 +13,9 @@ export const ENGINE_WORDS = {
   /** @param {number} seconds */
   tooSlow: (seconds) =>
     `Stopped, because one check took more than ${seconds} seconds. Look for a call that never returns, such as sum() of an endless iterator. If there is none, the computer may be busy: try again.`,
+  /** @param {number} seconds */
+  tooBusy: (seconds) =>
+    `Stopped, because one check took more than ${seconds} seconds. The computer is probably busy: close other programs, and try again.`,
   noClose: "edited code may not close the worker",
   noServer: "The server that computes the sandbox is not responding. Check that it is still running, and try again.",
   /** @param {number} status */

@@ -12,8 +12,9 @@ import { ServerWorker } from "./server-worker.js";
 /**
  * @typedef {{stage: "pyodide" | "core" | "python" | "ready" | "failed", loaded: number, total: number, error?: unknown}} Progress
  *   Start-up progress. `loaded` and `total` are in bytes; `total` is 0 if unknown.
- * @typedef {{id: number, request: string, taints: boolean, onCheck?: (check: string) => void, resolve: (result: any) => void, reject: (error: unknown) => void}} Pending
- *   A pending request, as JSON. If `taints` is set, the worker is replaced afterwards.
+ * @typedef {{id: number, request: string, taints: boolean, hasPassed: boolean, onCheck?: (check: string) => void, resolve: (result: any) => void, reject: (error: unknown) => void}} Pending
+ *   A pending request, as JSON. If `taints` is set, the worker is replaced afterwards. `hasPassed` says whether its
+ *   edited code has passed a check before.
  */
 
 /** A failed request. Its `message` is meant for the user. */
@@ -28,8 +29,8 @@ class EngineError extends Error {
 
 /** The time limit of one check of edited code. Python ends an endless loop sooner, but cannot interrupt a built-in. */
 const CHECK_LIMIT_S = 30;
-/** The limit for a repair's model checker and fuzzer, which search far more than an exercise's. */
-const SEARCH_LIMIT_S = 300;
+/** The limit for code that has passed the tests. Such code hardly ever hangs, and a busy computer needs the time. */
+const PASSED_LIMIT_S = 300;
 
 /**
  * While the page holds Pyodide's module, Chromium gives its optimized machine code to each new worker
@@ -184,12 +185,14 @@ export class Engine {
    * Check the answers of "Write Paxos" together and build their file, with the same precautions as `repair`.
    *
    * @param {Record<string, string>} sources by exercise
+   * @param {{checked: string[], hasPassed: boolean}} known the exercises that need no check of their own, and whether
+   *   each answer has passed at some time
    * @param {AbortSignal} [signal] @param {Pending["onCheck"]} [onCheck]
    * @returns {Promise<any>}
    */
-  answers(sources, signal, onCheck) {
+  answers(sources, { checked, hasPassed }, signal, onCheck) {
     if (this.#noCode !== null) return Promise.reject(new EngineError(this.#noCode));
-    return this.#ask({ do: "answers", sources }, true, signal, onCheck);
+    return this.#ask({ do: "answers", sources, checked }, true, signal, onCheck, hasPassed);
   }
 
   /** Build the file of the exercises without running it. @param {Record<string, string>} sources @returns {Promise<string>} */
@@ -257,10 +260,12 @@ export class Engine {
 
   /** Start the time limit of a check. Replacing the worker clears it. @param {Pending} asked @param {string} check */
   #limit(asked, check) {
-    const isSearch = ["model", "seeds"].includes(check) && JSON.parse(asked.request).do === "repair";
-    const seconds = isSearch ? SEARCH_LIMIT_S : CHECK_LIMIT_S;
+    // The model checker and the fuzzer run only after the tests.
+    const hasPassed = asked.hasPassed || ["model", "seeds"].includes(check);
+    const seconds = hasPassed ? PASSED_LIMIT_S : CHECK_LIMIT_S;
+    const sentence = hasPassed ? WORDS.tooBusy(seconds) : WORDS.tooSlow(seconds);
     clearTimeout(this.#deadline);
-    this.#deadline = setTimeout(() => this.#abort(asked, new EngineError(WORDS.tooSlow(seconds))), seconds * 1000);
+    this.#deadline = setTimeout(() => this.#abort(asked, new EngineError(sentence)), seconds * 1000);
   }
 
   /** @param {{id: number, answer: string, lines: ArrayBuffer, check?: string}} message */
@@ -279,11 +284,11 @@ export class Engine {
     else asked.reject(Object.assign(new EngineError(error), { isUnavailable, atFault }));
   }
 
-  /** @param {Record<string, unknown>} request @param {boolean} [taints] @param {AbortSignal} [signal] @param {Pending["onCheck"]} [onCheck] @returns {Promise<any>} */
-  #ask(request, taints = false, signal, onCheck) {
+  /** @param {Record<string, unknown>} request @param {boolean} [taints] @param {AbortSignal} [signal] @param {Pending["onCheck"]} [onCheck] @param {boolean} [hasPassed] @returns {Promise<any>} */
+  #ask(request, taints = false, signal, onCheck, hasPassed = false) {
     return new Promise((resolve, reject) => {
       this.#count += 1;
-      const asked = { id: this.#count, request: JSON.stringify(request), taints, onCheck, resolve, reject };
+      const asked = { id: this.#count, request: JSON.stringify(request), taints, hasPassed, onCheck, resolve, reject };
       if (signal?.aborted) return this.#abort(asked);
       signal?.addEventListener("abort", () => this.#abort(asked), { once: true });
       this.#queue.push(asked);

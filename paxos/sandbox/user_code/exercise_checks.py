@@ -3,7 +3,7 @@
 Unlike the grader of ``try``, they skip no statement, because the student can still correct it.
 """
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from typing import Any, Final
 
 from paxos.grading.exercises.file import FILE_NAME, empty_exercises
@@ -46,11 +46,16 @@ def check_exercise(
 
 
 def check_answers(
-    sources: Mapping[str, str], stories: Stories, on_check: OnCheck = None
+    sources: Mapping[str, str],
+    stories: Stories,
+    on_check: OnCheck = None,
+    checked: Collection[str] = (),
 ) -> dict[str, Any]:
     """Check each answer in the complete file and then all together, until a check fails.
 
-    An answer that has passed is checked again, because a later edit may have changed its helpers.
+    Args:
+        checked: the exercises that need no check of their own, because they have passed with the
+            same earlier answers. An edit of an earlier answer may have changed a helper.
 
     Returns:
         What ``check_exercise`` returns, the name of the ``exercise`` at fault if it is known, and
@@ -62,8 +67,9 @@ def check_answers(
     file = EditorFile(sources)
     file.check_loadable()
     empty = empty_exercises(file.text)
+    unchecked = [ex for ex in EXERCISES if ex not in empty and ex.name not in checked]
     result: dict[str, Any] = {}
-    for exercise in (*(ex for ex in EXERCISES if ex not in empty), None):
+    for exercise in (*unchecked, None):
         result = _result(file, exercise, stories, on_check)
         if not result["passed"]:
             break

@@ -197,6 +197,47 @@ def test_an_answer_that_passed_with_tabs_counts_as_passed(open_page):
     expect(page.locator("[data-unpassed]")).to_have_count(0)
 
 
+def test_the_download_repeats_only_the_checks_that_an_edit_may_affect(open_page):
+    page = open_page("#write=3")
+    # Pass every check at once, and note what the page asks for.
+    page.evaluate("""() => {
+      const plain = setTimeout;
+      window.setTimeout = (act, ms) => {
+        if (ms >= 30_000) window.limitMs = ms;
+        return plain(act, ms);
+      };
+      window.downloads = [];
+      window.answerHere = (request) => {
+        const { source, checked } = JSON.parse(request);
+        if (checked) downloads.push(checked);
+        return JSON.stringify({ ok: true, result: { passed: true, source, file: "# mine" } });
+      };
+    }""")
+    steps = page.locator(".write-steps button")
+
+    def solve(number, source):
+        steps.nth(number - 1).click()
+        expect(steps.nth(number - 1)).to_have_attribute("aria-current", "step")
+        run(page, source)
+        page.locator("[data-verdict=passed]").wait_for()
+
+    def download():
+        steps.last.click()
+        with page.expect_download():
+            page.get_by_role("button", name="Download").click()
+
+    solve(3, "first = 1")
+    solve(4, "second = 1")
+    download()
+    download()
+    assert page.evaluate("[downloads, limitMs]") == [[["pick_value", "find_chosen"]], 300_000]
+    solve(3, "first = 2")
+    replace_code(page, "first = 3")
+    download()
+    assert page.evaluate("downloads[1]") == ["pick_value"]
+    expect(page.locator("[data-unpassed='3']")).to_contain_text("has the version that passed")
+
+
 def test_a_call_that_python_cannot_interrupt_ends_by_itself(open_page):
     page = open_page("#write=3")
     page.evaluate("""() => {

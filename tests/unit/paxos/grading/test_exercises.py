@@ -87,6 +87,20 @@ def test_two_values_are_chosen_in_the_same_run_for_one_exercise_and_for_the_file
     assert respond(*change)["result"]["violation"] == of_file
 
 
+def test_the_file_is_still_checked_together_if_its_answers_need_no_check_of_their_own():
+    def ask(change, checked):
+        started = []
+        request = json.dumps({"do": "answers", "sources": dict([change]), "checked": checked})
+        return json.loads(api.answer(request, {}, started.append)[0]), started
+
+    correct = ("pick_value", SOLUTIONS["pick_value"])
+    response, started = ask(correct, ["pick_value"])
+    assert (response["result"]["passed"], started) == (True, ["tests", "seeds"])
+    response, _ = ask(edited("pick_value", "max(", "min("), ["pick_value"])
+    assert not response["result"]["passed"]
+    assert "checked must be a list" in ask(correct, "pick_value")[0]["error"].lower()
+
+
 def test_no_run_is_searched_for_a_wrong_nack(monkeypatch):
     monkeypatch.delattr(checks, "_run_with_violation")
     swapped = edited("on_prepare", "message.ballot, self.promised", "self.promised, message.ballot")
