@@ -28,6 +28,7 @@ import { canvasActs, paintCanvases } from "./app/canvas.js";
 import { makeCommands } from "./app/commands.js";
 import { focusedControl, makeFocus } from "./app/focus.js";
 import { listenToKeys, listenToFiles } from "./app/input.js";
+import { ignoreDoubleClicks } from "./learn/double_click.js";
 import { makeAddress } from "./app/address.js";
 import { makeOpener } from "./open/run.js";
 import { page } from "./app/page.js";
@@ -257,6 +258,7 @@ function begin() {
   document.body.dataset.drop = words.dropHere;
   wear(get().theme);
   followSystem(wear);
+  ignoreDoubleClicks();
   listenToKeys(acts, { obey, node: pageActs.node });
   listenToFiles((transfer) => void elsewhere(() => opener.openDropped(transfer)).then(sandbox.judgeIfReady));
   start();

@@ -4,6 +4,7 @@
 /** @import {App} from "../state/app.js" */
 /** @import {Acts} from "../state/actions.js" */
 
+import { markAnswersBelow } from "./answers_below.js";
 import { cursorIn, framed, isShown, refitted, staged } from "./scenes.js";
 import { moveFocus } from "./focus.js";
 import { atPendingPlace, learned, sceneOf } from "../state/learn.js";
@@ -36,6 +37,7 @@ export function learnDrawn(app, acts) {
   const place = page === null ? "" : page === "tour" || page === "exhibit" ? "guide" : "sheet";
   if (document.body.dataset.learn !== place) document.body.dataset.learn = place;
   moveFocus();
+  markAnswersBelow();
   if (page === null || isList(app)) opening = null;
   if (page === null) return;
   if (page === "write") return prepareExercises(app, acts);

@@ -8,15 +8,17 @@
 import { violationsUpTo } from "../log/timeline.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { CHALLENGES } from "../state/challenges.js";
+import { LAST_OPEN_ANSWER, areAnswersBelow } from "./answers_below.js";
 import { durable } from "./figure.js";
 import { skippedTerms } from "./glossary.js";
 import { leadsToWriting, lessonAfter, placeIndex, placesOf, stepsOf } from "../lessons/guides.js";
 import { loadError, openVariant, openVariants } from "./list.js";
 import { gridInGuide, operationsInGuide } from "./multi_figures.js";
-import { learned, left, mayGoOn, movedTo, placeOf, predicted, sceneOf, turned, wentOn } from "../state/learn.js";
+import { askedAgain, learned, left, mayGoOn, movedTo, placeOf, predicted, sceneOf, turned, wentOn } from "../state/learn.js";
 import { withTerms } from "./terms.js";
 import { lacksStory } from "./wanted_story.js";
 import { words } from "./words.js";
+import { scrollToPart } from "./workbench.js";
 
 const LETTERS = ["A", "B", "C", "D"];
 
@@ -35,7 +37,8 @@ export function guide(app, acts) {
   const [headline, caption] = splitHeadline(answered === undefined ? text.beats[here.beatNumber - 1] : (asked?.then ?? ""));
   // A term that occurs in both is marked in the body, where an underline is less intrusive.
   const marked = skippedIn(app, here);
-  const hasClients = here.beat.operations || here.beat.lock !== undefined;
+  // The grid gives way to the question if the lesson has another picture: the clients, or the ring.
+  const isGridLast = here.beat.operations || here.beat.lock !== undefined || here.beat.hides?.includes("replicas");
   const [inText, forward] = waysOn(app, acts, here);
   const body = withDefinitions(caption, marked);
   return html`
@@ -51,12 +54,12 @@ export function guide(app, acts) {
       <div class="guide-text" id="guide-text">
         <p class=${caption === "" ? "visually-hidden" : "caption"} aria-live="polite" aria-atomic="true">${body}</p>
         ${here.beat.figure === "durable" ? durable() : nothing}
-        ${operationsInGuide(app, acts)} ${hasClients ? nothing : gridInGuide(app, acts)}
+        ${operationsInGuide(app, acts)} ${isGridLast ? nothing : gridInGuide(app, acts)}
         ${here.beat.question === undefined || asked === undefined ? nothing : question(app, acts, here, asked)}
         <div role="status">
-          ${answered === undefined || asked === undefined ? nothing : revealed(here, asked, answered)} ${lacksStory(app) ? nothing : trouble(app)} ${page === "tour" ? nothing : brokenSoFar(app)}
+          ${answered === undefined || asked === undefined ? nothing : revealed(acts, here, asked, answered)} ${lacksStory(app) ? nothing : trouble(app)} ${page === "tour" ? nothing : brokenSoFar(app)}
         </div>
-        ${hasClients ? gridInGuide(app, acts) : nothing}
+        ${isGridLast ? gridInGuide(app, acts) : nothing}
         ${here.beat.offersChallenge ? opening(acts, here, text, guideId, inText) : nothing}
       </div>
       ${buttons(app, acts, forward)}
@@ -143,13 +146,14 @@ function question(app, acts, here, asked) {
   `;
 }
 
-/** @param {Place} here @param {import("../lessons/intro_words.js").Asked} asked @param {number} answer */
-function revealed(here, asked, answer) {
+/** @param {Acts} acts @param {Place} here @param {import("../lessons/intro_words.js").Asked} asked @param {number} answer */
+function revealed(acts, here, asked, answer) {
   const right = here.beat.question?.right;
   const verdict = html`<strong class=${right === answer ? "good" : "bad"}>${right === answer ? `✓ ${words.right}` : `✗ ${words.wrong}`}</strong>`;
   // A skipped question gets no verdict. The reason is visible below the answer, and repeated here for screen readers.
   return html`<p class="reveal">
     ${answer < 0 ? nothing : html`${verdict} <span class="visually-hidden">${asked.why[answer]}</span>`}
+    <button class="link" data-action="ask-again" @click=${() => acts.update(askedAgain)}>${words.askAgain}</button>
   </p>`;
 }
 
@@ -234,10 +238,18 @@ function waysOn(app, acts, here) {
 function forwardButton(app, acts, here) {
   const { page, guideId, place } = app.learn;
   const next = placesOf(page ?? "", guideId)[place + 1];
-  if (!mayGoOn(app)) return html`<button @click=${() => acts.update((now) => predicted(now, -1))}>${words.show}</button>`;
+  if (!mayGoOn(app)) return skipButton(acts);
   if (next === undefined) return endButton(acts, page, guideId);
   return html`<button class="primary next" aria-disabled=${app.learn.pending === null ? nothing : "true"} @click=${() => acts.update((now) => turned(now, 1))}>
     ${page === "tour" && next.stepNumber !== here.stepNumber ? words.nextStep(words.tour[next.id].title) : words.next} →
+  </button>`;
+}
+
+/** Show the button that skips an open question, once its answers are in view. @param {Acts} acts */
+function skipButton(acts) {
+  const press = () => (areAnswersBelow() ? scrollToPart(LAST_OPEN_ANSWER) : acts.update((now) => predicted(now, -1)));
+  return html`<button data-action="skip-question" @click=${press}>
+    <span class="to-answers">${words.toAnswers} ↓</span><span class="show-answer">${words.show}</span>
   </button>`;
 }
 

@@ -65,7 +65,9 @@ export const words = {
   wrong: "Your answer is incorrect.",
   chosenAnswer: "you said this",
   rightAnswer: "the answer",
+  toAnswers: "See all choices",
   show: "Show me the answer",
+  askAgain: "Ask again",
   paper: "Paxos Made Simple,",
   /** @param {string} term */
   inThePaper: (term) => `In “Paxos Made Simple”: ${term}`,

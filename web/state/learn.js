@@ -162,6 +162,12 @@ export function predicted(app, answer) {
   return learned(app, { answers: { ...answers, [here.key]: answer } });
 }
 
+/** Withdraw the answer to the question at this place. @param {App} app @returns {App} */
+export function askedAgain(app) {
+  const others = Object.entries(app.learn.answers).filter(([key]) => key !== placeOf(app)?.key);
+  return learned(app, { answers: Object.fromEntries(others), pending: null });
+}
+
 /** Return the current place of the open guide, or null. @param {App} app */
 export function placeOf(app) {
   const { page, guideId, place } = app.learn;

@@ -7,9 +7,13 @@ import { forget, keep, kept } from "../utils/storage.js";
 /** @param {string} key of the question's place */
 const nameOf = (key) => `prediction-${key}`;
 
-/** @param {string} key of the question's place @param {number} answer its index, or -1 if the question was skipped */
+/**
+ * @param {string} key of the question's place
+ * @param {number | undefined} answer its index, -1 if the question was skipped, or undefined if it is open
+ */
 export function recordPrediction(key, answer) {
-  if (kept("sessionStorage", nameOf(key)) !== String(answer)) keep("sessionStorage", nameOf(key), String(answer));
+  const text = String(answer ?? "");
+  if ((kept("sessionStorage", nameOf(key)) ?? "") !== text) keep("sessionStorage", nameOf(key), text);
 }
 
 /** Return the valid stored answers, by the key of their place. */

@@ -104,7 +104,7 @@ export function recordPlace(app) {
     if (kept("localStorage", name) !== key) keep("localStorage", name, key);
   }
   const answer = app.learn.answers[key];
-  if (answer !== undefined) recordPrediction(key, answer);
+  recordPrediction(key, answer);
   if (answer >= 0) recordResult(app.learn.guideId, "answered");
 }
 

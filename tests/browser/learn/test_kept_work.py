@@ -130,7 +130,7 @@ def test_exercises_are_not_solved_while_an_answer_is_the_shown_solution(visit):
 
 
 @pytest.mark.parametrize("link", ["#intro=6.2", "#exhibit=binding"])
-def test_prediction_stays_answered_until_the_progress_is_reset(visit, link):
+def test_prediction_survives_a_reload_but_not_a_reset_of_the_progress(visit, link):
     page = visit(link)
     guesses = page.locator(".guess")
     guesses.last.click()
