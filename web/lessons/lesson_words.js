@@ -11,7 +11,7 @@ export const lessons = {
     beats: [
       "A client asks n1 to propose apple. No other proposer is active, and no node has crashed.",
       "n1 learns that apple is chosen. It has received Accepted replies from a majority: n1, n4 and n5. That took four message delays: Prepare, Promise, Accept, Accepted.",
-      "With a bug, n1 skips phase 1. This new run has three nodes. n1 sends Accept(1.n1, apple) without a single Promise, so it cannot know whether another value is already chosen.",
+      "With a bug, n1 skips phase 1. In this new run with three nodes, n1 sends Accept(1.n1, apple) without a single Promise, so it cannot know whether another value is already chosen.",
       "n3 skips phase 1 too, and a second value is chosen. In phase 1, n1 or n2 would have reported apple to n3. Phase 1 finds out what lower ballots may have chosen, and stops them from choosing anything else.",
     ],
     question: {
@@ -146,7 +146,7 @@ export const lessons = {
     beats: [
       "n3 crashes before it can send its Promise. It has already synced the promised ballot 1.n5 to disk. After it restarts, n1's delayed Accept(1.n1, apple) will reach it.",
       "A chosen value survives a crash of every node. All five crashed after apple was chosen, and four have restarted. Their disks still hold apple, so n5 must propose apple instead of pear.",
-      "With a bug, n2 replies before it writes. This new run has three nodes. n2 sent Accepted(1.n1, apple) and then had a *power loss*, so only n1 has apple on disk. n1 will still count that reply towards its majority.",
+      "With a bug, n2 replies before it writes. In this new run with three nodes, n2 sent Accepted(1.n1, apple) and then had a *power loss*, so only n1 has apple on disk. n1 will still count that reply towards its majority.",
       "n2 forgot apple and helped to choose pear. n1's client was told apple, and n3's client will be told pear. A reply cannot be taken back, so an acceptor must write and sync first.",
     ],
     question: {
@@ -170,7 +170,7 @@ export const lessons = {
     insight: "Each ballot is used once and carries only one value.",
     beats: [
       "n1 crashed in phase 2 of ballot 1.n1. Only its own acceptor had accepted apple. n1 has restarted, and a client is about to ask it to propose pear.",
-      "With a bug, n1 forgets its ballots when it restarts. This new run has three nodes. n1 sends Prepare(1.n1) a second time, now for pear. Acceptors reject only lower ballots, so n2 and n3 will promise again.",
+      "With a bug, n1 forgets its ballots when it restarts. In this new run with three nodes, n1 sends Prepare(1.n1) a second time, now for pear. Acceptors reject only lower ballots, so n2 and n3 will promise again.",
       "Ballot 1.n1 has chosen two values. n2 and n3 accepted the delayed Accept(1.n1, apple) from before the crash, and then Accept(1.n1, pear). They broke no rule, because keeping ballots unique is the proposer's job.",
     ],
     question: {

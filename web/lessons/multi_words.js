@@ -183,10 +183,10 @@ export const multiLessons = {
     title: "Changing the voters",
     insight: "The old voters choose the change in the log, so every slot has exactly one set of voters.",
     beats: [
-      "Only three of these five nodes vote. Any two of the *voters* n1, n2 and n3 are a majority; the *spares* n4 and n5 apply the log too, but do not count. An *epoch* is a range of slots with one set of voters, and e1:1 is the first slot of epoch 1. The slot named just 1 belongs to epoch 0, and made these three the voters.",
+      "Only three of these five nodes vote. Any two of the *voters* n1, n2 and n3 are a majority; the *spares* n4 and n5 apply the log too, but do not count. An *epoch* is a range of slots with one set of voters; slot 1 set these voters, and e1:1 is the first slot of their epoch, epoch 1.",
       "An operator asks n1 to let all five nodes vote. The change is a command, so it needs a slot, like a write.",
       "The change ends epoch 1. It is in slot e1:2, the second and last slot of that epoch. All nodes apply the same log, so they agree that five nodes vote from slot e2:1 on.",
-      "In the new epoch, a majority is three of five. n1 ran phase 1 again, and needed three Accepted replies for fruit=pear. The column 1–e1:2 stands for all slots of the old epochs. Each node keeps them only as a *snapshot*, a copy of its store.",
+      "In the new epoch, a majority is three of five. n1 ran phase 1 again, and needed three Accepted replies for fruit=pear. The column 1–e1:2 stands for the slots of the old epochs, which each node keeps only as a *snapshot*, a copy of its store.",
       "n1 and n2 crash, and a write still succeeds. n3, n4 and n5 are a majority of five, and have chosen fruit=plum. Before the change, these two crashes would have stopped all writes.",
       "With a bug, the change bypasses the log. In this new run, the log still names three voters, but an operator has edited the lists at n3, n4 and n5 to name five. n1 and n2 have the old list, and messages between the two groups are delayed.",
       "Alice gets a lock from n1. n1 and n2 have accepted lock=alice, and they are two of the three voters on their list. Next, Bob asks n3 for the same lock.",
