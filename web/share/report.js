@@ -68,7 +68,7 @@ ${facts(about)}
 <main>
 ${verdictPart(about.timeline)}
 <section><h2>${words.picture}</h2>
-<p class="small muted">${words.inRows(about.pictures.length)} ${words.legend(about.timeline.multi ? "Commit" : "Learn")}</p>
+<p class="small muted">${words.inRows(about.pictures.length)} ${words.legend(about.timeline.multi?.words.kinds.learn ?? base.kinds.learn)}</p>
 <div class="wide" tabindex="0" role="region" aria-label="${words.picture}">
 ${about.pictures.map((row) => new Written(row))}
 </div></section>

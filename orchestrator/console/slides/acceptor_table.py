@@ -11,7 +11,11 @@ from paxos.events import Event, event_id_of
 
 _MAX_MARK_COUNT: Final = 12
 """A longer history loses its middle, unless the scenario delivered each message."""
-_VERBS: Final = {Outcome.UNANSWERED: "did not answer", Outcome.DECIDED: "sent the chosen value for"}
+_VERBS: Final = {
+    Outcome.UNANSWERED: "did not answer",
+    Outcome.NO_VOTE: "did not vote on",
+    Outcome.DECIDED: "sent the chosen value for",
+}
 
 
 @dataclass(slots=True)

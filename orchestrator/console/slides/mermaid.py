@@ -29,12 +29,12 @@ _BACKGROUNDS: Final = {
     Kind.FAULT: "rgba(230,80,40,0.2)",
     Kind.CHOSEN: "rgba(40,170,70,0.2)",
 }
-_MAX_HEIGHT: Final = 21
+_MAX_HEIGHT: Final = 22
 """The room on a slide. Heights are in lines of a label."""
 _MAX_LABEL_HEIGHT: Final = 6
-_LOOP_HEIGHT: Final = 1.25
-_PARAGRAPH_HEIGHT: Final = 1.75
-_PARAGRAPH_WIDTH: Final = 60
+_LOOP_HEIGHT: Final = 1.6
+_PARAGRAPH_HEIGHT: Final = 2.2
+_PARAGRAPH_WIDTH: Final = 62
 _LABEL_WIDTHS: Final = (52, 40, 60, 80, 100)
 """The columns in a line of a label, by the number of gaps between lifelines that it spans."""
 
@@ -71,9 +71,10 @@ class SequenceDiagrams:
     def _parts(self) -> Iterator[Sequence[Row]]:
         """Split the rows into slides, before a caption if there is one in the second half."""
         rows = [row for row in self._rows if self._label(row)]
+        room = _MAX_HEIGHT - _PARAGRAPH_HEIGHT * self._has_instances
         while rows:
             heights = accumulate(self._heights(rows[:_MAX_HEIGHT]))
-            end = max(1, sum(height <= _MAX_HEIGHT for height in heights))
+            end = max(1, sum(height <= room for height in heights))
             if end < len(rows):
                 candidates = range(end, end // 2, -1)
                 captions = (i for i in candidates if rows[i].kind is Kind.STEP)

@@ -22,6 +22,8 @@ class Outcome(StrEnum):
     DECIDED = "no vote: already chosen"
     """A Multi-Paxos node that has applied the slot replies with what was chosen."""
     UNANSWERED = "no reply"
+    NO_VOTE = "no vote"
+    """Like ``UNANSWERED``, in Multi-Paxos, where a node that is behind asks for slots instead."""
 
 
 _OUTCOMES: Final = {
@@ -63,7 +65,7 @@ class Request:
             return False
         if _OUTCOMES[kind] is Outcome.DECIDED:
             is_covered = arrival["slot"] <= reply.get("last", reply["slot"])
-            return is_covered and self.outcome is Outcome.UNANSWERED
+            return is_covered and self.outcome is Outcome.NO_VOTE
         return kind in {"nack", "promise" if self.is_prepare else "accepted"} and all(
             reply.get(field) == arrival.get(field) for field in ("ballot", "slot")
         )
@@ -105,9 +107,10 @@ def requests_of(events: Iterable[Event]) -> dict[str, Request]:
         acceptor = event["node"], event["incarnation"], event.get("instance")
         waiting = unanswered.setdefault(acceptor, [])
         if message_kind(event, "_received") in REQUESTS:
-            request = Request(event, Outcome.IGNORED if "ignored" in event else Outcome.UNANSWERED)
+            outcome = Outcome.NO_VOTE if "slot" in event else Outcome.UNANSWERED
+            request = Request(event, Outcome.IGNORED if "ignored" in event else outcome)
             requests[event_id_of(event)] = request
-            if request.outcome is Outcome.UNANSWERED:
+            if request.outcome is not Outcome.IGNORED:
                 waiting[:] = [*waiting[-_MAX_WAITING_COUNT:], request]
         elif event["event"] in {"state_persisted", "multi_persisted"}:
             for request in waiting:
