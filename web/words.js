@@ -208,7 +208,7 @@ export const words = {
   },
   /** @param {number} flying @param {number} held @param {number} lost */
   flights: (flying, held, lost) =>
-    `${counted(flying, "message")} in flight${held > 0 ? `, ${held} held` : ""} · ${lost.toLocaleString("en")} lost so far`,
+    `${counted(flying, "message")} in flight${held > 0 ? `, ${held.toLocaleString("en")} of them held` : ""} · ${lost.toLocaleString("en")} lost so far`,
   faultsInForce: "Active faults:",
   /** @param {string} phase */
   faultsChanging: (phase) => (phase === "starting" ? "Starting:" : "Ending:"),
@@ -315,8 +315,8 @@ export const words = {
   accepted: "accepted",
   memory: "memory",
   disk: "disk",
-  diskStates: { healthy: "", lost: "lost", damaged: "damaged", refused: "refused", replaced: "replaced", restored: "restored", recovered: "new, no vote" },
-  diskTags: { healthy: "", lost: "disk lost", damaged: "disk damaged", refused: "disk refused", replaced: "new disk", restored: "old disk", recovered: "new disk, no vote" },
+  diskStates: { healthy: "", lost: "lost", damaged: "damaged", refused: "refused", replaced: "replaced", restored: "restored", recovered: "new, non-voting" },
+  diskTags: { healthy: "", lost: "disk lost", damaged: "disk damaged", refused: "disk refused", replaced: "new disk", restored: "old disk", recovered: "new disk, non-voting" },
   knows: "learned",
   lost: "lost",
   none: "–",

@@ -4,7 +4,7 @@
 /** @import {Command} from "../utils/keys.js" */
 /** @import {Store} from "../state/store.js" */
 
-import { retriesEnd } from "../ring/key_moments.js";
+import { repeatsEnd } from "../ring/key_moments.js";
 import { speedChanged } from "../ring/speed.js";
 import { readingMs } from "../ring/time.js";
 import * as change from "../state/app.js";
@@ -25,10 +25,10 @@ const calm = matchMedia("(prefers-reduced-motion: reduce)");
 /** With reduced motion, a long caption on the stage extends the delay. @param {App} app */
 const calmPauseMs = (app) => Math.max(PLAY_CALM_MS, change.isStaged(app) && app.timeline !== null ? readingMs(app) : 0);
 
-/** Advance by one tick. The stage passes over equal retries at once. @param {App} app */
+/** Advance by one tick. The stage passes over equal retries and rejections at once. @param {App} app */
 function ticked(app) {
   const next = played(app, calm.matches);
-  const end = change.isStaged(next) && isPlaying(next) ? retriesEnd(next) : -1;
+  const end = change.isStaged(next) && isPlaying(next) ? repeatsEnd(next) : -1;
   return end < 0 ? next : reached(next, end);
 }
 

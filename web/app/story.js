@@ -79,7 +79,7 @@ function newCaptions(app, before, shown) {
   // Playback may enter a Multi-Paxos slot at a key moment that it has already passed.
   if (isForward && isAdvancing(before) && announced !== NOTHING && position < announced.position) return [];
   // The count of a live node's retries keeps growing.
-  if (isForward && position === announced.position && turns[place].retries) return [];
+  if (isForward && position === announced.position && turns[place].repeats) return [];
 
   // In a recorded run, a jump skips the captions on the way. In the user's own cluster they are new.
   const hearsAll = isForward && (isAdvancing(before) || tabOf(app.mode) !== "replay");

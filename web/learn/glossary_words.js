@@ -52,7 +52,7 @@ export const multiGlossary = [
   {"term": "Commit", "meaning": "The leader's message that its proposals are chosen up to a given slot."},
   {"term": "snapshot", "meaning": "A copy of the store after a given slot, for a node that is far behind."},
   {"term": "checkpoint", "meaning": "A record with a snapshot and the acceptor's state. It replaces all older records on the disk."},
-  {"term": "epoch", "meaning": "A range of slots with one set of voters, each with one voting disk. Admitting a new disk or changing the voters or members starts the next epoch. So does applying an epoch's last slot, which changes no voter."},
+  {"term": "epoch", "meaning": "A range of slots with one set of voters, each with one voting disk. Admitting a new disk or changing the voters or members starts the next epoch. So does applying an epoch's last slot, which changes no voter. Slot 17 of epoch 2 is written e2:17, and e2:0 is the point before that epoch's first slot."},
   {"term": "reconfiguration", "meaning": "Changing which nodes vote in a running cluster. The old voters choose the change, as a command in the replicated log."},
   {"term": "founder", "meaning": "One of the nodes with which a cluster was created."},
   {"term": "voter", "meaning": "A node that counts for a majority in the slots of an epoch."},

@@ -14,6 +14,14 @@ export function slotInWords(slot) {
   return epoch === 0 ? String(slot) : `${instanceOfSlot(slot)} of epoch ${epoch}`;
 }
 
+/**
+ * Name the point in the log that a store has reached: `slot 17`, or `the start of epoch 2`. Number 0 of an epoch is
+ * not a slot, but the point before its first one.
+ * @param {number} slot
+ */
+export const reachedInWords = (slot) =>
+  instanceOfSlot(slot) === 0 ? `the start of epoch ${epochInName(slot)}` : `slot ${slotInWords(slot)}`;
+
 /** Return `17` for slot 17 of the first epoch, and `e2:17` for slot 17 of epoch 2. @param {number} slot */
 export function slotName(slot) {
   const epoch = epochInName(slot);

@@ -16,6 +16,7 @@ import { proposersOf } from "./proposers.js";
  * @property {number} place the index of its flight
  * @property {Flight} flight
  * @property {boolean} held a gate or a cut link is delaying it
+ * @property {number} copyCount how many messages it stands for: more than one for a held Learn that was repeated
  * @property {boolean} outlastsCut it was sent during a partition, and arrives after its link has returned
  * @property {boolean} manual the user can deliver it with a click
  * @property {boolean} late its receiver has already promised a higher ballot
@@ -46,17 +47,16 @@ export function messagesOf(timeline, cursor, state, instance, { ms, now }, isMan
   const view = instanceOf(state, instance);
   const known = { ...view, proposers: proposersOf(view) };
   const flying = [...flightsNow(timeline, state, cursor).flying, ...(withLate ? arrivingLate(timeline, cursor) : [])];
-  const heldKeys = new Set();
-  return flying.flatMap(({ place, flight, held }) => {
+  // A node repeats its Learn until it gets a reply. One arrow represents all the held copies.
+  const copies = Map.groupBy(flying, ({ place, flight, held }) =>
+    held !== null && !isManual(place) && flight.kind === "learn"
+      ? `${flight.source}>${flight.to} ${flight.instance} ${flight.ballot}`
+      : place,
+  );
+  return [...copies.values()].flatMap(([{ place, flight, held }, ...repeats]) => {
     if (!timeline.lanes.includes(flight.source) || !timeline.lanes.includes(flight.to)) return [];
     if (flight.instance !== null && flight.instance !== 0 && flight.instance !== instance) return [];
     const manual = isManual(place);
-    if (held !== null && !manual && flight.kind === "learn") {
-      // A node repeats its Learn until it gets a reply. One arrow represents all the held copies.
-      const key = `${flight.source}>${flight.to} ${flight.ballot}`;
-      if (heldKeys.has(key)) return [];
-      heldKeys.add(key);
-    }
     // A log recorded from the wire does not show what a proposer is still waiting for.
     const obsolete = !timeline.witnessed && (timeline.multi ? isObsoleteInSlot : isObsolete)(flight, known);
     const isRequest = flight.kind === "prepare" || flight.kind === "accept";
@@ -73,9 +73,13 @@ export function messagesOf(timeline, cursor, state, instance, { ms, now }, isMan
     const sent = timeline.faults?.departure(flight) ?? flight.sent;
     const waits = cursor < sent;
     const progress = waits ? HELD_AT.cut : progressOf({ ...flight, sent }, held, ms, now);
-    return [{ place, flight, held: held !== null || waits, outlastsCut, manual, late, obsolete, progress }];
+    const copyCount = 1 + repeats.length;
+    return [{ place, flight, held: held !== null || waits, copyCount, outlastsCut, manual, late, obsolete, progress }];
   });
 }
+
+/** Count messages, including the copies that they stand for. @param {Message[]} messages */
+export const countOf = (messages) => messages.reduce((sum, { copyCount }) => sum + copyCount, 0);
 
 /**
  * Of the held messages of one kind and value on one link, let the newest stand for all. Each retry adds one.
@@ -89,7 +93,7 @@ export function newestHeld(messages) {
     ({ flight }) => JSON.stringify([flight.source, flight.to, flight.kind, flight.value, flight.accepted?.value]),
   );
   return new Map(
-    [...links.values()].flatMap((copies) => copies.map(({ place }, age) => [place, age === 0 ? copies.length : 0])),
+    [...links.values()].flatMap((copies) => copies.map(({ place }, age) => [place, age === 0 ? countOf(copies) : 0])),
   );
 }
 

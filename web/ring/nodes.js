@@ -265,9 +265,7 @@ function accepted(timeline, { spot, memory, disk, rivals, showsBallots }) {
   const { x, y, r } = spot;
   const shown = disk.accepted ?? memory.accepted;
   if (shown === null) {
-    // Beside spares, "no vote" would read as "may not vote".
-    const short = timeline.multi?.hasSpares ? texts.short.noneAccepted : texts.short.nothingAccepted;
-    const noVote = fitted([texts.nothingAccepted, short], wordSize(r), r * 1.75, minNodeText(r));
+    const noVote = fitted([texts.nothingAccepted, texts.short.nothingAccepted], wordSize(r), r * 1.75, minNodeText(r));
     const drawing = svg`<path class="chord" d="M${x - r} ${y + r * CHORD}h${2 * r}" />
       ${textRow("minor", x, y + r * 0.34, noVote)}`;
     return { text: noVote.text, drawing };

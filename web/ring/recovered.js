@@ -8,7 +8,7 @@
 import { withEarlierState } from "../log/earlier_state.js";
 import { afterRecovery, incarnationsOf } from "../log/incarnations.js";
 import { instanceOf } from "../log/reducer.js";
-import { slotInWords } from "../log/slots.js";
+import { reachedInWords } from "../log/slots.js";
 import { stateAt } from "../log/timeline.js";
 
 /** @param {Partial<App>} app @returns {import("../state/live.js").Before | null} */
@@ -19,7 +19,7 @@ export function earlierFacts(app) {
   const { instance, slot } = beforeOf(app) ?? {};
   return {
     earlier_instance: instance?.toString(),
-    earlier_slot: slot ? slotInWords(slot) : null,
+    earlier_slot: slot ? reachedInWords(slot) : null,
     continued: app.mode === "live" && !app.live?.watched && app.live?.info?.part !== undefined,
   };
 }

@@ -3,20 +3,25 @@
 
 /** @import {Core} from "../log/core.js" */
 /** @import {Timeline} from "../log/timeline.js" */
+/** @import {Turn} from "./key_moments.js" */
 
 import { remembering } from "../log/lists.js";
 
 /** @typedef {{at: number, kind: "rejected" | "refused"}} Refusal */
 
 const EXIT_STATE_REFUSED = 3;
+/** Rejections in a row become one key moment if they concern at least this many broadcasts. */
+const MIN_FOLDED_BROADCASTS = 3;
 
 const indexOf = remembering((/** @type {Core} */ _core) => ({
   count: 0,
   refusals: /** @type {Refusal[]} */ ([]),
   /** The broadcast of the Accept that each node is answering, or -1 for a Prepare. @type {Map<string, number>} */
   answering: new Map(),
-  /** The broadcasts that some node has rejected. Only the first rejection is a key moment. */
-  rejected: new Set([-1]),
+  /** The broadcast that each rejection answers, by the rejection's event. @type {Map<number, number>} */
+  broadcasts: new Map(),
+  /** The first rejection of each broadcast. @type {Map<number, number>} */
+  firstRejections: new Map(),
 }));
 
 /** Return the refusals, in order. @param {Timeline} timeline @returns {Refusal[]} */
@@ -31,10 +36,44 @@ export function refusalsOf(timeline) {
       index.answering.set(timeline.nodeOf(at), event === "accept_received" ? (head[cause[at]] ?? -1) : -1);
     else if (event === "nack_sent") {
       const broadcast = index.answering.get(timeline.nodeOf(at)) ?? -1;
-      if (!index.rejected.has(broadcast)) index.refusals.push({ at, kind: "rejected" });
-      index.rejected.add(broadcast);
+      if (broadcast < 0) continue;
+      index.refusals.push({ at, kind: "rejected" });
+      index.broadcasts.set(at, broadcast);
+      if (!index.firstRejections.has(broadcast)) index.firstRejections.set(broadcast, at);
     } else if (event === "node_exited" && core.lineAt(at)?.exit_code === EXIT_STATE_REFUSED)
       index.refusals.push({ at, kind: "refused" });
   }
   return index.refusals;
+}
+
+/**
+ * Fold each long row of rejections into one turn, which playback passes over in one step. Of the other rejections,
+ * keep only the first of each broadcast.
+ * @param {Timeline} timeline @param {Turn[]} turns in order, with one turn for each rejection @returns {Turn[]}
+ */
+export function withFoldedRejections(timeline, turns) {
+  const { broadcasts, firstRejections } = indexOf(timeline.core);
+  const broadcastOf = (/** @type {Turn} */ { at }) => broadcasts.get(at) ?? -1;
+  return rowsOf(timeline, turns).flatMap((row) => {
+    if (row[0].kind !== "rejected") return row;
+    if (new Set(row.map(broadcastOf)).size < MIN_FOLDED_BROADCASTS)
+      return row.filter((turn) => firstRejections.get(broadcastOf(turn)) === turn.at);
+    const last = row[row.length - 1].at;
+    const nodes = [...new Set(row.map(({ at }) => timeline.nodeOf(at)))].sort();
+    return { ...row[0], rest: last, nodes, repeats: { count: row.length, first: row[0].at, last, end: last } };
+  });
+}
+
+/** Group the rejections that follow each other. Any other turn is alone. @param {Timeline} timeline @param {Turn[]} turns */
+function rowsOf(timeline, turns) {
+  /** @type {Turn[][]} */
+  const rows = [];
+  for (const turn of turns) {
+    const row = rows.at(-1);
+    const isNext = turn.kind === "rejected" && row?.[0].kind === "rejected";
+    // Playback must not pass over its visit to another Multi-Paxos slot.
+    if (isNext && (timeline.multi?.lastBeforeExit(row[0].at) ?? Infinity) >= turn.at) row.push(turn);
+    else rows.push([turn]);
+  }
+  return rows;
 }

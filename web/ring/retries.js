@@ -1,26 +1,59 @@
 // Folds a proposer's equal retries into one key moment, which playback passes over in one step.
-// The first attempt keeps its own key moments.
+// The first attempt keeps its own key moments. A retry counts from its Prepare, however it ends, so that the count
+// agrees with the ballots on the ring.
 
+/** @import {Core} from "../log/core.js" */
 /** @import {Timeline} from "../log/timeline.js" */
-/** @import {Turn} from "./key_moments.js" */
+/** @import {Repeats, Turn} from "./key_moments.js" */
 
-/** @typedef {{count: number, end: number}} Retries `end`: the event of the last key moment that is folded */
+import { remembering } from "../log/lists.js";
+import { pointsUpTo } from "../log/timeline.js";
 
-/** Each failed attempt has one of these: a timeout, or in Multi-Paxos a Prepare. */
-const COUNTED = new Set(["stuck", "prepare"]);
+/** These show that an attempt has failed: a timeout, or in Multi-Paxos the next Prepare. */
+const FAILURES = new Set(["stuck", "prepare"]);
 /** An attempt may also have these. */
-const PARTS = new Set([...COUNTED, "quorum", "yield", "election", "leader_resigned", "retries"]);
+const PARTS = new Set([...FAILURES, "quorum", "yield", "election", "leader_resigned", "retries"]);
 /** A proposer may go on after its client's request has timed out. Any other key moment ends a series of retries. */
 const REPLIES = new Set(["answered", "command_completed"]);
+
+const indexOf = remembering((/** @type {Core} */ _core) => ({
+  count: 0,
+  /** The first Prepare of each ballot, except a proposer's first ballot in an instance. @type {{at: number}[]} */
+  retries: [],
+  /** The latest ballot, by instance and proposer. @type {Map<string, number>} */
+  ballots: new Map(),
+}));
+
+/**
+ * Return the events at which retries start, after one event and up to another.
+ * @param {Timeline} timeline @param {number} instance 0 for all @param {number} after @param {number} end
+ */
+function retriesBetween(timeline, instance, after, end) {
+  const { core } = timeline;
+  const index = indexOf(core);
+  for (; index.count < timeline.length; index.count += 1) {
+    const at = index.count;
+    if (core.eventAt(at) !== "prepare_sent" || !timeline.ours[at]) continue;
+    const proposer = `${timeline.instanceOf(at)} ${timeline.nodeOf(at)}`;
+    const ballot = core.tables.flights.columns.ballot[timeline.flightAt[at]];
+    if ((index.ballots.get(proposer) ?? ballot) !== ballot) index.retries.push({ at });
+    index.ballots.set(proposer, ballot);
+  }
+  return index.retries
+    .slice(pointsUpTo(index.retries, after), pointsUpTo(index.retries, end))
+    .map(({ at }) => at)
+    .filter((at) => instance === 0 || timeline.instanceOf(at) === instance);
+}
 
 /**
  * If a turn repeats an earlier attempt, return the turn that stands for it and for the repeated turns directly
  * before it, and the index from which it replaces them. Otherwise return null.
- * @param {Timeline} timeline @param {Turn[]} turns the earlier turns @param {Turn} turn
+ * @param {Timeline} timeline @param {number} instance 0 for all
+ * @param {Turn[]} turns the earlier turns @param {Turn} turn
  * @returns {{from: number, turn: Turn} | null}
  */
-export function foldedRetry(timeline, turns, turn) {
-  if (!COUNTED.has(turn.kind)) return null;
+export function foldedRetry(timeline, instance, turns, turn) {
+  if (!FAILURES.has(turn.kind)) return null;
   // In Multi-Paxos, "propose" is the leader's Accept, and not a client's request.
   const isPart = (/** @type {Turn} */ { kind }) => PARTS.has(kind) || (kind === "propose" && timeline.multi !== null);
   const endsSeries = (/** @type {Turn} */ other) => other.say !== "" || !(isPart(other) || REPLIES.has(other.kind));
@@ -33,12 +66,45 @@ export function foldedRetry(timeline, turns, turn) {
   const folds = (/** @type {Turn} */ other) =>
     series.includes(other) && (other.kind === "retries" || isRepeat(other)) && isInSameVisit(other);
   const from = turns.findLastIndex((other) => !folds(other)) + 1;
-  const folded = [...turns.slice(from), turn];
-  const attempts = folded.filter(({ kind }) => kind === "retries" || COUNTED.has(kind));
-  const count = attempts.reduce((sum, { retries }) => sum + (retries?.count ?? 1), 0);
-  const nodes = [...new Set(attempts.flatMap(({ nodes, at }) => nodes ?? [timeline.nodeOf(at)]))];
-  const retries = { count, end: turn.at };
-  return { from, turn: { kind: "retries", at: folded[0].at, rest: turn.at, say: "", nodes, retries } };
+  const first = turns[from] ?? turn;
+  const countedUpTo = first.repeats?.end ?? turns[from - 1].repeats?.end ?? turns[from - 1].at;
+  const starts = retriesBetween(timeline, instance, countedUpTo, turn.at);
+  // The timeout of a retry that an earlier caption has counted is not another retry.
+  if (starts.length === 0 && first.repeats === undefined) return null;
+  return { from, turn: extended(timeline, first, starts, turn.at) };
+}
+
+/**
+ * Return a turn of equal retries with those added that start before the next key moment, but have not timed out.
+ * Return any other turn unchanged.
+ * @param {Timeline} timeline @param {number} instance 0 for all @param {Turn} turn
+ * @param {number} next the event of the next key moment
+ */
+export function withLastRetries(timeline, instance, turn, next) {
+  // In Multi-Paxos, every Prepare is a key moment already.
+  if (turn.kind !== "retries" || turn.repeats === undefined || timeline.multi !== null) return turn;
+  const starts = retriesBetween(timeline, instance, turn.repeats.end, next - 1);
+  if (starts.length === 0) return turn;
+  const last = starts[starts.length - 1];
+  let end = last;
+  while (end + 1 < next && timeline.head[end + 1] === timeline.head[last]) end += 1;
+  return extended(timeline, turn, starts, end);
+}
+
+/**
+ * Return the turn of equal retries that begins with a turn, and also covers further retries up to an event.
+ * @param {Timeline} timeline @param {Turn} turn @param {number[]} starts @param {number} end @returns {Turn}
+ */
+function extended(timeline, { at, repeats: earlier, nodes: earlierNodes = [] }, starts, end) {
+  /** @type {Repeats} */
+  const repeats = {
+    count: (earlier?.count ?? 0) + starts.length,
+    first: earlier?.first ?? starts[0],
+    last: starts.at(-1) ?? earlier?.last ?? at,
+    end,
+  };
+  const nodes = [...new Set([...earlierNodes, ...starts.map((start) => timeline.nodeOf(start))])].sort();
+  return { kind: "retries", at, rest: end, say: "", nodes, repeats };
 }
 
 /** @param {Timeline} timeline @param {Turn} one @param {Turn} other */

@@ -2,6 +2,7 @@
 
 /** @import {Flight} from "../log/timeline.js" */
 /** @import {NodeView} from "../log/types.d.ts" */
+/** @import {Tally} from "./scene.js" */
 
 import { words } from "../words.js";
 
@@ -36,7 +37,7 @@ export const ring = {
   nothingPromised: "no promise",
   nothingAccepted: "nothing accepted",
   /** For a node that is too small for the words above. */
-  short: { promised: "prom.", accepted: "acc.", nothingAccepted: "no vote", noneAccepted: "none acc." },
+  short: { promised: "prom.", accepted: "acc.", nothingAccepted: "none acc." },
   spare: "spare",
   /** A node's own list of voters, from the longest wording to the shortest. @param {string[]} voters */
   ownList: (voters) => [`list: ${voters.join(" ")}`, `lists ${voters.length} voters`],
@@ -92,11 +93,17 @@ export const ring = {
   /** @param {Flight} flight @param {string} text of its label @param {string} held */
   messageLabel: (flight, text, held) =>
     `${words.messageTitle(words.messageName(flight), flight.source, flight.to)}: ${text}${held ? `, ${held}` : ""}`,
-  /** @param {number} delayed @param {number} flying @param {string} held */
-  collapsed: (delayed, flying, held) =>
-    delayed === 0
-      ? `${words.counted(flying, "message")} in flight`
-      : `${words.counted(delayed, "message")} ${held}${flying > 0 ? `, ${flying} in flight` : ""}`,
+  /** State totals, so that the corner agrees with the labels. @param {Tally} tally @param {string} held */
+  collapsed({ heldCount, heldDrawnCount, heldCollapsedCount, flyingDrawnCount, flyingCollapsedCount, scope }, held) {
+    const more = flyingDrawnCount > 0 ? "more " : "";
+    if (heldCollapsedCount === 0) return `${words.counted(flyingCollapsedCount, `${more}message`)} in flight`;
+    const total =
+      scope === null
+        ? `${words.counted(heldCount, "message")} ${held}`
+        : `${heldCount.toLocaleString("en")} ${held} in this ${scope}`;
+    const drawn = heldDrawnCount > 0 ? ` (${heldDrawnCount} drawn)` : "";
+    return `${total}${drawn}${flyingCollapsedCount > 0 ? `, ${flyingCollapsedCount} ${more}in flight` : ""}`;
+  },
   /** @param {number} count */
   collapse: (count) => `hide ${words.counted(count, "message")}`,
   collapsedHow: "Show or hide the messages that the caption does not mention",
@@ -143,8 +150,9 @@ export const ring = {
     ["stale ballot", "a receiver has already promised a higher ballot"],
     ["delayed or held, dashed arrow", "the network is holding the message back"],
     ["newest of 60 held", "retries have sent this kind of message again and again; only the newest are drawn"],
-    ["4 messages delayed", "messages that the caption does not mention; click to show them"],
+    ["7 messages delayed (3 drawn)", "the ring draws the messages that the caption mentions; click to show all"],
     ["promised, accepted", "the acceptor's state; dashed while it is not on disk yet"],
+    ["prom., acc., none acc.", "on a small node: promised, accepted, nothing accepted"],
     ["learned", "this node knows which value is chosen"],
     ["client", "the latest request to a node, and the reply: the chosen value, or a command's result"],
     ["waiting…, no reply", "the client has no reply yet, or will get none, for example because its node crashed"],
@@ -152,7 +160,7 @@ export const ring = {
     ["● ● ○", "the replies that a proposer has received, out of the majority that it needs"],
     ["arc around a node", "the time left on the proposer's phase timeout or back-off"],
     ["crashed, paused", "the node is not running; it keeps what is on its disk"],
-    ["spare", "the node has no vote in the slot shown; it still learns the slot's value"],
+    ["spare", "the node cannot vote in the slot shown; it still learns the slot's value"],
     ["faded node", "the caption does not mention this node"],
     ["partition, links cut", "no message passes; in your own cluster, click the label to heal the network"],
     ["dotted line or tag", "on real nodes, a fault is starting or ending, so messages may pass"],

@@ -3,7 +3,7 @@
 
 /** @import {App} from "../state/app.js" */
 /** @import {Timeline} from "../log/timeline.js" */
-/** @import {InstanceView} from "../log/types.d.ts" */
+/** @import {InstanceView, State} from "../log/types.d.ts" */
 /** @import {EvidenceItem, Majority} from "./evidence.js" */
 /** @import {Box, Circle, Geometry, Point, Route} from "./geometry.js" */
 /** @import {Label, Placed} from "./labels.js" */
@@ -22,7 +22,7 @@ import { evidenceOf } from "./evidence.js";
 import { shownInstance } from "./shown_instance.js";
 import { along, centreOf, gapTo, route, towards } from "./geometry.js";
 import { measured, messageRows } from "./labels.js";
-import { lossesOf, messagesOf, newestHeld } from "./messages.js";
+import { countOf, lossesOf, messagesOf, newestHeld } from "./messages.js";
 import { nodesOf } from "./nodes.js";
 import { restMs } from "./pace.js";
 import { proposersOf } from "./proposers.js";
@@ -34,6 +34,15 @@ import { partitionsOf } from "./partitions.js";
 /** @typedef {Message & {route: Route}} Routed */
 /** @typedef {Routed & {dot: Point, text: string}} Drawn a message with the position of its dot and the text of its label */
 /** @typedef {ReturnType<typeof sceneFor>} Scene */
+/**
+ * @typedef {object} Tally the messages of the instance shown, drawn or collapsed into the count in the corner
+ * @property {number} heldCount all held messages, including the copies that share an arrow
+ * @property {number} heldDrawnCount
+ * @property {number} heldCollapsedCount
+ * @property {number} flyingDrawnCount
+ * @property {number} flyingCollapsedCount
+ * @property {"instance" | "slot" | null} scope set if other messages may be held too
+ */
 
 /** Positions along a route, best first. */
 const LABEL_FRACTIONS = [0.5, 0.42, 0.58, 0.34, 0.66, 0.26, 0.74, 0.18, 0.82];
@@ -83,7 +92,7 @@ export function sceneFor(app, layout, clock, { isManual, expanded }) {
   space.circles.push(...badges.filter(({ timer }) => timer !== null).map(({ spot }) => ({ ...spot, r: spot.r * 1.08 })));
   const lines = [...routed.map((one) => one.route.points), ...evidence.flatMap(({ routes }) => routes.map(({ points }) => points)), ...cuts.map(({ points }) => points)];
 
-  const count = others.length === 0 ? null : placeCount(others, expanded, space, texts.held(app.mode));
+  const count = others.length === 0 ? null : placeCount(tallyOf(timeline, state, mentioned, others), expanded, space, texts.held(app.mode));
   const partitions = cuts.map((partition) => ({ ...partition, placed: placePartitionLabel(partition, space, lines) }));
   const placedEvidence = evidence.map((item) => ({ ...item, ...placeEvidence(item, space, lines) }));
   const outlined = majorities.map((majority) => ({ ...majority, placed: placeMajority(majority, shared, space, lines) }));
@@ -94,7 +103,7 @@ export function sceneFor(app, layout, clock, { isManual, expanded }) {
   const early = new Map(routed.filter(({ manual }) => manual).map((message) => [message, placeDot(message, space)]));
   const labels = grouped(routed.filter((message) => !inProof.includes(message.place) && !isOlderCopy(message))).flatMap((group) => {
     const heldText = texts.held(beat?.saysHeld ? "sandbox" : app.mode);
-    const heldCount = group.reduce((sum, { place }) => sum + (newest.get(place) || 1), 0);
+    const heldCount = group.reduce((sum, { place }) => sum + (newest.get(place) ?? 1), 0);
     const placed = placeGroup(group, space, lines, heldCount > group.length ? texts.newestOf(heldCount, heldText) : heldText);
     return placed === null ? [] : [{ ...placed, messages: group }];
   });
@@ -231,11 +240,30 @@ function placePartitionLabel({ rows, anchor, points }, space, lines) {
   return null;
 }
 
-/** The count of collapsed messages, in the bottom left corner. @param {Message[]} messages @param {boolean} expanded @param {Space} space @param {string} heldText @returns {(Placed & {delayed: number}) | null} */
-function placeCount(messages, expanded, space, heldText) {
+/**
+ * Count the messages for the corner of the ring.
+ * @param {Timeline} timeline @param {State} state @param {Message[]} drawn @param {Message[]} collapsed @returns {Tally}
+ */
+function tallyOf(timeline, state, drawn, collapsed) {
+  const [heldDrawn, heldCollapsed] = [drawn, collapsed].map((messages) => messages.filter(({ held }) => held));
+  const heldCount = countOf([...heldDrawn, ...heldCollapsed]);
+  const isHeldElsewhere = state.messages.filter(({ held_at }) => held_at !== null).length > heldCount;
+  return {
+    heldCount,
+    heldDrawnCount: heldDrawn.length,
+    heldCollapsedCount: heldCollapsed.length,
+    flyingDrawnCount: drawn.length - heldDrawn.length,
+    flyingCollapsedCount: collapsed.length - heldCollapsed.length,
+    // A slot's state has only its own messages, so it cannot tell whether others are held.
+    scope: timeline.multi ? "slot" : isHeldElsewhere ? "instance" : null,
+  };
+}
+
+/** The count of collapsed messages, in the bottom left corner. @param {Tally} tally @param {boolean} expanded @param {Space} space @param {string} heldText @returns {(Placed & {delayed: number}) | null} */
+function placeCount(tally, expanded, space, heldText) {
   const { font, height } = space.geo;
-  const delayed = messages.filter(({ held }) => held).length;
-  const text = expanded ? texts.collapse(messages.length) : texts.collapsed(delayed, messages.length - delayed, heldText);
+  const delayed = tally.heldCollapsedCount;
+  const text = expanded ? texts.collapse(delayed + tally.flyingCollapsedCount) : texts.collapsed(tally, heldText);
   const label = measured([{ text }], font * 0.92);
   const box = space.takeNear(label, { x: label.width / 2 + 4, y: height - label.height / 2 - 2 });
   return box === null ? null : { label, box, leader: null, delayed };

@@ -8,7 +8,7 @@ import * as change from "../state/app.js";
 import { isAdvancing, reached } from "../state/cursor.js";
 import { isFollowing, isPlaying } from "../state/playback.js";
 import { lineAt, paceOf, restMs } from "./pace.js";
-import { captionOf, retriesEnd, turnAt, turnsOf } from "./key_moments.js";
+import { captionOf, repeatsEnd, turnAt, turnsOf } from "./key_moments.js";
 
 const calm = matchMedia("(prefers-reduced-motion: reduce)");
 
@@ -102,7 +102,7 @@ export function makeTime({ get, update }, paint) {
     if (app.slotWanted !== null) return ask();
     const painted = now;
     if (reading > 0) reading -= passed;
-    else now = Math.max(now + passed, ms[retriesEnd(app)] ?? 0);
+    else now = Math.max(now + passed, ms[repeatsEnd(app)] ?? 0);
     // The next event of a Multi-Paxos slot may be far ahead, so do not wait for it before changing slots.
     const exit = (app.playback.to >= ms.length ? change.slotExit(app)?.cursor : undefined) ?? Infinity;
     const leaves = exit === app.cursor;

@@ -21,6 +21,8 @@ export const stage = {
   asking: "question",
   /** @param {number} count */
   times: (count) => (count === 1 ? "once" : `${count.toLocaleString("en")} times`),
+  /** @param {string} first @param {string} last */
+  ballots: (first, last) => (first === last ? `ballot ${first}` : `ballots ${first} to ${last}`),
   toCome: "Still to come",
   /** @param {number} count */
   earlier: (count) => `${count.toLocaleString("en")} earlier`,

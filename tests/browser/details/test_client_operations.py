@@ -101,7 +101,7 @@ def test_a_long_history_shows_the_operations_and_keys_near_the_moment(visit):
     expect_slot(page, 71)
     page.locator(".bars").scroll_into_view_if_needed()
     expect(bar(page, "k71=v71")).to_be_in_viewport(ratio=0.99)
-    expect(page.locator(".store")).to_contain_text("71 keys after slot 71")
+    expect(page.locator(".store")).to_contain_text("71 keys as of slot 71")
     expect(page.locator(".store tbody tr")).to_have_count(8)
     page.get_by_label("Find a key").fill("k13")
     page.locator(".store").get_by_role("button", name="13").click()

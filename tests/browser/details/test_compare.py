@@ -230,4 +230,9 @@ class TestPage:
         if THOROUGH or width == 390:
             assert_accessible(page)
         assert page.evaluate("document.documentElement.scrollWidth") <= width
+        clipped = page.locator(".compare-steps button").evaluate_all(
+            """all => all.filter(one => one.scrollWidth > one.clientWidth
+                || one.getBoundingClientRect().right > innerWidth).map(one => one.textContent)"""
+        )
+        assert clipped == []
         page.set_viewport_size({"width": VIEWPORT["width"], "height": VIEWPORT["height"]})

@@ -5,7 +5,7 @@ from playwright.sync_api import expect
 
 from tests.support.web.page import settled
 from tests.support.web.python_alone import hide_pyodide
-from tests.support.web.sandbox import packed, propose, recipe
+from tests.support.web.sandbox import packed, played, propose, recipe
 from tests.support.web.server import serving
 from tests.support.web.stage import CALM, SIZES
 
@@ -28,8 +28,17 @@ def test_held_retries_have_one_label_and_can_all_be_shown(visit):
     older_count = int(page.locator("#ring .collapsed").get_attribute("data-delayed"))
     assert older_count > 30
     expect(labels).to_contain_text(str(older_count + 3))
+    expect(page.locator("#ring .collapsed")).to_contain_text(str(older_count + 3))
     page.locator("#ring .collapsed").click()
     expect(dots).to_have_count(older_count + 3)
+
+
+def test_the_corner_counts_every_copy_of_a_held_learn(visit):
+    made = recipe({"hold": {"name": "wait", "kinds": ["learn"]}}, propose("apple")["do"])
+    held_count = sum(event["event"] == "message_held" for event in played(made)[1])
+    page = visit(f"#sandbox={packed(made)}", **CALM)
+    assert held_count > 3
+    expect(page.locator("#ring .collapsed")).to_contain_text(f"{held_count} messages held")
 
 
 def test_playback_passes_over_the_retries(visit):

@@ -7,8 +7,8 @@
 import { typed } from "../../utils/field.js";
 import { html, nothing } from "../../vendor/lit-html/lit-html.js";
 import { selectSlot } from "../picker.js";
-import { slotName } from "../../log/slots.js";
 import { stateAt } from "../../log/timeline.js";
+import { reachedInWords, slotName } from "../../log/slots.js";
 import { UNKNOWN_SLOT } from "./earlier_store.js";
 import { shown } from "./labels.js";
 import { momentOf, viewOf } from "./moment.js";
@@ -94,7 +94,7 @@ export function storeTable(app, acts) {
         ? words.lost
         : store.slot === 0
           ? words.emptyStore
-          : words.storeSize(slotName(store.slot), earlier?.keyCount ?? size);
+          : words.storeSize(reachedInWords(store.slot), earlier?.keyCount ?? size);
   const search = isSearchable
     ? html`<input type="search" maxlength="80" placeholder=${words.findKey} aria-label=${words.findKey} .value=${filter}
       @input=${(/** @type {Event} */ event) => set({ keyFilter: typed(event), keyPage: 0 })} />`

@@ -93,8 +93,8 @@ export const operationWords = {
   /** @param {string} node */
   nothingApplied: (node) => `${node} has not applied a slot in this log yet.`,
   emptyStore: "Empty: no slot is applied",
-  /** @param {string} slot @param {number} size */
-  storeSize: (slot, size) => `${keys(size)} after slot ${slot}`,
+  /** @param {string} reached the store's point in the log @param {number} size */
+  storeSize: (reached, size) => `${keys(size)} as of ${reached}`,
   /** @param {number} first @param {number} last @param {number} size */
   keyRange: (first, last, size) => `${count(first)}–${count(last)} of ${keys(size)}, newest first`,
   newerKeys: "Newer keys",
