@@ -34,6 +34,8 @@ const LOST_AT = { walled: 0.5, others: 0.86 };
 const LOSS_MS = 1100;
 /** How many events before the cursor are searched for losses. */
 const LOSS_LOOK_BACK = 120;
+/** How many released messages of one kind and value are drawn on one link. */
+const MAX_RELEASED_COPIES = 2;
 /** Where a message waits, by whether the sender's or the receiver's gate holds it, or a cut link. */
 const HELD_AT = { out: 0.3, in: 0.72, cut: 0.08 };
 
@@ -83,17 +85,21 @@ export const countOf = (messages) => messages.reduce((sum, { copyCount }) => sum
 
 /**
  * Of the held messages of one kind and value on one link, let the newest stand for all. Each retry adds one.
+ * It goes on standing for them after their release, while there are too many to draw.
  * @param {Message[]} messages
- * @returns {Map<number, number>} by place, how many messages a held message stands for: 0 for an older one
+ * @returns {Map<number, number>} by place, how many messages it stands for: 0 for an older one
  */
 export function newestHeld(messages) {
-  const held = messages.filter((message) => message.held && !message.manual);
+  const piled = messages.filter(({ held, flight, manual }) => (held || flight.holds.length > 0) && !manual);
   const links = Map.groupBy(
-    held.toSorted((one, other) => other.flight.sent - one.flight.sent),
-    ({ flight }) => JSON.stringify([flight.source, flight.to, flight.kind, flight.value, flight.accepted?.value]),
+    piled.toSorted((one, other) => other.flight.sent - one.flight.sent),
+    ({ flight, held }) =>
+      JSON.stringify([held, flight.source, flight.to, flight.kind, flight.value, flight.accepted?.value]),
   );
   return new Map(
-    [...links.values()].flatMap((copies) => copies.map(({ place }, age) => [place, age === 0 ? countOf(copies) : 0])),
+    [...links.values()]
+      .filter((copies) => copies[0].held || copies.length > MAX_RELEASED_COPIES)
+      .flatMap((copies) => copies.map(({ place }, age) => [place, age === 0 ? countOf(copies) : 0])),
   );
 }
 

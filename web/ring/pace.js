@@ -14,6 +14,9 @@ const LEAVES_MS = 560;
 /** The pause after a value is chosen, so that the viewer can count the acceptors. */
 const CHOICE_MS = 900;
 const RECEIVED_MS = 70;
+/** While more arrivals than this are due after a release, each of them and each disk write takes only `BACKLOG_MS`. */
+const MAX_BACKLOG = 24;
+const BACKLOG_MS = 2;
 /** When playback stops at an event, the clock runs at most this far past it. */
 const REST_MS = 420;
 /** The duration of each kind of event. Other events take no time. @type {Record<string, number>} */
@@ -31,14 +34,17 @@ const TAKES_MS = {
   power_lost: 500,
 };
 
-/** @typedef {{count: number, ms: Float64Array, choices: number, sending: number}} Pace `sending`: the first event of the broadcast that is leaving */
+/**
+ * @typedef {{count: number, ms: Float64Array, choices: number, sending: number, backlog: number}} Pace
+ * `sending`: the first event of the broadcast that is leaving; `backlog`: the arrivals that are due after a release
+ */
 /** @type {WeakMap<Core, Pace>} */
 const made = new WeakMap();
 
 /** Return the stage time of each event, in milliseconds. @param {Timeline} timeline @returns {Float64Array} */
 export function paceOf(timeline) {
   const { core, length } = timeline;
-  const pace = made.get(core) ?? { count: 0, ms: new Float64Array(0), choices: 0, sending: -1 };
+  const pace = made.get(core) ?? { count: 0, ms: new Float64Array(0), choices: 0, sending: -1, backlog: 0 };
   made.set(core, pace);
   if (pace.count < length) extend(pace, timeline);
   return pace.ms.subarray(0, length);
@@ -69,7 +75,12 @@ function extend(pace, timeline) {
     if (isSent) {
       // In a live run, the next event may not have arrived yet.
       if (head[at] !== at || (source[flight] !== to[flight] && head[at + 1] === head[at])) pace.sending = head[at];
-    } else if (flight >= 0 && source[flight] !== to[flight]) now = Math.max(now + RECEIVED_MS, ms[sent[flight]] + FLIGHT_MS);
+    } else if (flight >= 0 && source[flight] !== to[flight]) {
+      // A released message has two more events of this kind: its arrival, and that of its reply.
+      pace.backlog = timeline.eventOf(at) === "message_released" ? pace.backlog + 2 : Math.max(pace.backlog - 1, 0);
+      const gapMs = pace.backlog > MAX_BACKLOG ? BACKLOG_MS : RECEIVED_MS;
+      now = Math.max(now + gapMs, ms[sent[flight]] + FLIGHT_MS);
+    } else if (pace.backlog > MAX_BACKLOG && timeline.eventOf(at) === "state_persisted") now += BACKLOG_MS;
     else if (ours[at]) now += TAKES_MS[timeline.eventOf(at)] ?? 0;
     ms[at] = now;
   }

@@ -10,6 +10,7 @@ from tests.support.web.server import serving
 from tests.support.web.stage import CALM, SIZES
 
 HELD_ACCEPTS = recipe({"hold": {"name": "wait", "kinds": ["accept"]}}, propose("apple")["do"])
+RELEASE = {"release": {"name": "wait"}}
 
 
 @pytest.fixture(scope="module")
@@ -38,7 +39,17 @@ def test_the_corner_counts_every_copy_of_a_held_learn(visit):
     held_count = sum(event["event"] == "message_held" for event in played(made)[1])
     page = visit(f"#sandbox={packed(made)}", **CALM)
     assert held_count > 3
-    expect(page.locator("#ring .collapsed")).to_contain_text(f"{held_count} messages held")
+    expect(page.locator("#ring .collapsed")).to_contain_text(f"{held_count:,} messages held")
+
+
+def test_released_retries_share_an_arrow_until_they_arrive(visit):
+    made = recipe(*[command["do"] for command in HELD_ACCEPTS["commands"]], RELEASE)
+    events = played(made)[1]
+    last = [event for event in events if event["event"] == "message_released"][-1]
+    at = f"{last['node']}/{last['incarnation']}/{last['seq']}"
+    page = visit(f"#sandbox={packed(made)}&at={at}", **CALM)
+    expect(page.locator("#ring .collapsed")).to_contain_text("in flight")
+    assert 0 < page.locator("#ring .flight").count() <= 6
 
 
 def test_playback_passes_over_the_retries(visit):
