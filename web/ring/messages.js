@@ -164,16 +164,17 @@ function isObsolete({ kind, source, to, ballot }, view) {
 }
 
 /**
- * The messages that were lost a moment ago.
- * @param {Timeline} timeline @param {number} cursor @param {Geometry} geo @param {Clock} clock @returns {Loss[]}
+ * The messages of an instance that were lost a moment ago.
+ * @param {Timeline} timeline @param {number} cursor @param {number} instance @param {Geometry} geo @param {Clock} clock @returns {Loss[]}
  */
-export function lossesOf(timeline, cursor, geo, { ms, now }) {
+export function lossesOf(timeline, cursor, instance, geo, { ms, now }) {
   /** @type {Map<number, Loss>} */
   const found = new Map();
   for (let at = cursor; at > Math.max(cursor - LOSS_LOOK_BACK, -1) && now - ms[at] < LOSS_MS; at -= 1) {
     const place = timeline.flightAt[at];
     if (place < 0 || found.has(place)) continue;
     const flight = timeline.flight(place);
+    if (flight.instance !== null && flight.instance !== instance) continue;
     // The lab's own external clients receive every reply, although no event says so.
     if (timeline.witnessed && flight.to.startsWith("g")) continue;
     if (flight.fate === "received" || HOUSEKEEPING.has(flight.kind) || lostAt(timeline, flight) !== at) continue;

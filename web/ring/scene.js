@@ -115,7 +115,7 @@ export function sceneFor(app, layout, clock, { isManual, expanded }) {
     // A moving dot passes under the labels instead of jumping over them.
     dot: early.get(message) ?? (isPlaying(app) && !message.held ? along(message.route, message.progress) : placeDot(message, space)),
   }));
-  const losses = lossesOf(timeline, app.cursor, geo, clock);
+  const losses = lossesOf(timeline, app.cursor, instance, geo, clock);
   return { app, timeline, geo, instance, state, view, nodes, bright, partitions, majorities: outlined, evidence: placedEvidence, clients, progress, messages, labels, count, expanded, losses };
 }
 
