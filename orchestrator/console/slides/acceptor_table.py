@@ -6,15 +6,15 @@ from typing import Final
 
 from orchestrator.console.flow import LOST_DISKS, proposal_text
 from orchestrator.console.multi.labels import slot_range
-from orchestrator.console.slides.requests import Outcome, Request, requests_of
+from orchestrator.console.slides.requests import ArrivedRequest, Reaction, requests_of
 from paxos.events import Event, event_id_of
 
 _MAX_MARK_COUNT: Final = 12
 """A longer history loses its middle, unless the scenario delivered each message."""
 _VERBS: Final = {
-    Outcome.UNANSWERED: "did not answer",
-    Outcome.NO_VOTE: "did not vote on",
-    Outcome.DECIDED: "sent the chosen value for",
+    Reaction.UNANSWERED: "did not answer",
+    Reaction.NO_VOTE: "did not vote on",
+    Reaction.DECIDED: "sent the chosen value for",
 }
 
 
@@ -23,13 +23,13 @@ class _History:
     """The marks of one acceptor. A series of slots with the same outcome shares one mark."""
 
     marks: list[str] = field(default_factory=list)
-    _series: list[Request] = field(default_factory=list)
+    _series: list[ArrivedRequest] = field(default_factory=list)
 
     def add_mark(self, mark: str) -> None:
         self._series = []
         self.marks.append(mark)
 
-    def add_request(self, request: Request) -> None:
+    def add_request(self, request: ArrivedRequest) -> None:
         if self._series and _continues(self._series[-1], request):
             self.marks.pop()
         else:
@@ -58,7 +58,7 @@ def histories(events: Sequence[Event], members: Sequence[str], *, is_manual: boo
     return [_text(history.marks, is_manual=is_manual) for history in by_node.values()]
 
 
-def _continues(last: Request, request: Request) -> bool:
+def _continues(last: ArrivedRequest, request: ArrivedRequest) -> bool:
     """Return whether a request is like the last one, but for the next slot."""
     return (
         not (last.is_prepare or request.is_prepare)
@@ -67,9 +67,9 @@ def _continues(last: Request, request: Request) -> bool:
     )
 
 
-def _mark(first: Event, request: Request) -> str:
+def _mark(first: Event, request: ArrivedRequest) -> str:
     arrival = request.arrival
-    if request.outcome is Outcome.PROMISED:
+    if request.outcome is Reaction.PROMISED:
         return f"promised {arrival['ballot']}"
     if request.is_prepare:
         contents = f"({arrival['ballot']})"
@@ -77,7 +77,7 @@ def _mark(first: Event, request: Request) -> str:
         contents = f"({arrival['ballot']}, {slot_range(first['slot'], arrival['slot'])})"
     else:
         contents = proposal_text(arrival)
-    if request.outcome is Outcome.ACCEPTED:
+    if request.outcome is Reaction.ACCEPTED:
         return f"accepted {contents}"
     verb = _VERBS.get(request.outcome, request.outcome)
     return f"{verb} {'Prepare' if request.is_prepare else 'Accept'}{contents}"

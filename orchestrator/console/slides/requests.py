@@ -12,7 +12,7 @@ _MAX_WAITING_COUNT: Final = 1_000
 """The most requests of one acceptor for which a reply is awaited."""
 
 
-class Outcome(StrEnum):
+class Reaction(StrEnum):
     """An acceptor's reaction to a request."""
 
     PROMISED = "promised"
@@ -27,20 +27,20 @@ class Outcome(StrEnum):
 
 
 _OUTCOMES: Final = {
-    "promise": Outcome.PROMISED,
-    "accepted": Outcome.ACCEPTED,
-    "nack": Outcome.REFUSED,
-    "entries": Outcome.DECIDED,
-    "snapshot": Outcome.DECIDED,
+    "promise": Reaction.PROMISED,
+    "accepted": Reaction.ACCEPTED,
+    "nack": Reaction.REFUSED,
+    "entries": Reaction.DECIDED,
+    "snapshot": Reaction.DECIDED,
 }
 
 
 @dataclass(slots=True)
-class Request:
+class ArrivedRequest:
     """A Prepare or Accept that arrived, and the acceptor's reply if it sent one."""
 
     arrival: Event
-    outcome: Outcome
+    outcome: Reaction
     reply: Event | None = None
 
     @property
@@ -52,9 +52,9 @@ class Request:
     def remark(self) -> str:
         """The outcome, with the reason for a refusal."""
         if self.reply is None:
-            is_done = self.outcome in {Outcome.PROMISED, Outcome.ACCEPTED}
+            is_done = self.outcome in {Reaction.PROMISED, Reaction.ACCEPTED}
             return f"{self.outcome}, no reply" if is_done else self.outcome
-        if self.outcome is Outcome.REFUSED:
+        if self.outcome is Reaction.REFUSED:
             return f"refused: promised {self.reply['promised']}"
         return self.outcome
 
@@ -63,9 +63,9 @@ class Request:
         arrival = self.arrival
         if reply["to"] != arrival["source"]:
             return False
-        if _OUTCOMES[kind] is Outcome.DECIDED:
+        if _OUTCOMES[kind] is Reaction.DECIDED:
             is_covered = arrival["slot"] <= reply.get("last", reply["slot"])
-            return is_covered and self.outcome is Outcome.NO_VOTE
+            return is_covered and self.outcome is Reaction.NO_VOTE
         return kind in {"nack", "promise" if self.is_prepare else "accepted"} and all(
             reply.get(field) == arrival.get(field) for field in ("ballot", "slot")
         )
@@ -76,11 +76,11 @@ class Request:
         accepted = record.get("accepted") or {}
         if self.is_prepare:
             if record.get("promised") == arrival["ballot"]:
-                self.outcome = Outcome.PROMISED
+                self.outcome = Reaction.PROMISED
         elif record.get("slot") == arrival.get("slot") and all(
             accepted.get(field) == arrival[field] for field in ("ballot", "value")
         ):
-            self.outcome = Outcome.ACCEPTED
+            self.outcome = Reaction.ACCEPTED
 
 
 def message_kind(event: Event, suffix: str) -> str | None:
@@ -99,18 +99,18 @@ def _records(recovered: Event) -> list[Event]:
     return [{"promised": recovered["promised"]}, *votes]
 
 
-def requests_of(events: Iterable[Event]) -> dict[str, Request]:
+def requests_of(events: Iterable[Event]) -> dict[str, ArrivedRequest]:
     """Return the requests in the order of their arrival, by the ID of the receiving event."""
     requests = {}
-    unanswered: dict[tuple[object, ...], list[Request]] = {}
+    unanswered: dict[tuple[object, ...], list[ArrivedRequest]] = {}
     for event in events:
         acceptor = event["node"], event["incarnation"], event.get("instance")
         waiting = unanswered.setdefault(acceptor, [])
         if message_kind(event, "_received") in REQUESTS:
-            outcome = Outcome.NO_VOTE if "slot" in event else Outcome.UNANSWERED
-            request = Request(event, Outcome.IGNORED if "ignored" in event else outcome)
+            outcome = Reaction.NO_VOTE if "slot" in event else Reaction.UNANSWERED
+            request = ArrivedRequest(event, Reaction.IGNORED if "ignored" in event else outcome)
             requests[event_id_of(event)] = request
-            if request.outcome is not Outcome.IGNORED:
+            if request.outcome is not Reaction.IGNORED:
                 waiting[:] = [*waiting[-_MAX_WAITING_COUNT:], request]
         elif event["event"] in {"state_persisted", "multi_persisted"}:
             for request in waiting:
