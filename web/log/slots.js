@@ -1,6 +1,7 @@
 // The names of slots, as in paxos/events/multi/slots.py. The fuzzer's short epochs have short numbers, which stay as they are.
 
 import { EPOCH_SLOT_COUNT } from "./epochs.js";
+import { logWords } from "./words.js";
 
 /** Return the number in a slot's name, which is its instance in a projection. @param {number} slot */
 export const instanceOfSlot = (slot) => slot % EPOCH_SLOT_COUNT;
@@ -20,7 +21,7 @@ export function slotInWords(slot) {
  * @param {number} slot
  */
 export const reachedInWords = (slot) =>
-  instanceOfSlot(slot) === 0 ? `the start of epoch ${epochInName(slot)}` : `slot ${slotInWords(slot)}`;
+  instanceOfSlot(slot) === 0 ? logWords.epochStart(epochInName(slot)) : `slot ${slotInWords(slot)}`;
 
 /** Return `17` for slot 17 of the first epoch, and `e2:17` for slot 17 of epoch 2. @param {number} slot */
 export function slotName(slot) {

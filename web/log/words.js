@@ -1,6 +1,8 @@
 // The texts for opening and describing logs. The general texts are in web/words.js.
 
 export const logWords = {
+  /** @param {number} epoch */
+  epochStart: (epoch) => `the start of epoch ${epoch}`,
   contradicts: (/** @type {string} */ name, /** @type {number} */ number) =>
     `${name}, line ${number}: this line contradicts the ones before it, so the log cannot be shown.`,
   changed: "The log has changed since it was opened: open it again.",
