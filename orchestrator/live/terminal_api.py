@@ -30,7 +30,7 @@ from orchestrator.live.refusal import Refusal, sentence
 from orchestrator.live.run_source import start_run
 from orchestrator.utils.classes_warning import classes_warning, is_edited
 from orchestrator.utils.cluster_hints import ClusterHints
-from orchestrator.utils.command_hints import typed
+from orchestrator.utils.command_hints import command
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from paxos.events.multi.slots import slot_name
@@ -122,7 +122,7 @@ class Daemon:
         state = self._run.state() | self._code_warning
         if state["stops_nodes"] and not self.spec.is_throwaway:
             up = ClusterHints(self.spec.world, self.spec.node_count, self.spec.protocol).up
-            state["restart_hint"] = typed(f"To start them again with their data, run `{up}`.")
+            state["restart_hint"] = f"To start them again with their data, run `{command(up)}`."
         return state
 
     def command(self, data: Mapping[str, Any]) -> str:

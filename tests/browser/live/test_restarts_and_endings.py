@@ -102,7 +102,9 @@ def test_tab_reports_a_run_that_ended_while_the_server_was_stopped(terminal, ope
         expect(action(page, "open-run")).to_be_visible()
         # Without this notice, the empty disks of new nodes would look like a loss of data.
         expect(page.locator(".ended .throwaway")).to_be_visible()
-        expect(page.locator("[data-stopped] code")).to_contain_text("make up WORLD=local NODES=3")
+        # The terminal is outside the clone, where make would fail.
+        hint = page.locator("[data-stopped] code")
+        expect(hint).to_contain_text("paxos-lab up --world local --nodes 3")
 
 
 def test_tab_offers_no_saved_run_after_the_daemon_was_killed(terminal, open_live):

@@ -47,7 +47,7 @@ def test_history_in_a_legacy_code_page_is_refused(tmp_path):
         {:process 0, :type :ok, :f :read, :value "è"}"""
     path = tmp_path / "history.edn"
     path.write_text(history, "utf-8")
-    assert check_history_file(path, as_json=True) == 1
+    assert check_history_file(path, [], as_json=True) == 1
     path.write_text(history, "cp1252")
     with pytest.raises(LabError, match=r"history\.edn:1: not valid UTF-8"):
-        check_history_file(path, as_json=True)
+        check_history_file(path, [], as_json=True)
