@@ -13,7 +13,7 @@ from typing import Any, Final
 from orchestrator.live.commands import BESIDE
 from orchestrator.live.recording.progress import Seen
 from orchestrator.live.wait_conditions import WaitSteps
-from orchestrator.scenarios.files import schema_comment
+from orchestrator.scenarios.writing import schema_comment
 from orchestrator.utils.terminal import escaped
 from paxos.checker import Verdict
 from paxos.protocols import MULTI, SINGLE

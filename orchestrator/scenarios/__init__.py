@@ -1,5 +1,8 @@
 """Reading and listing scenario files. The format is defined in :mod:`paxos.scenario`.
 
-``files`` reads and writes a scenario, ``catalog`` and ``multi_catalog`` list the bundled ones, and
-``slips`` finds the parts of a valid scenario that cannot do what its author meant.
+- ``finding`` turns a name into a path, and ``suggestions`` corrects a misspelled name.
+- ``reading`` turns a path into a scenario, and ``cache`` saves it from parsing the YAML again.
+- ``writing`` stores a scenario.
+- ``catalog`` and ``multi_catalog`` list the bundled scenarios.
+- ``slips`` finds the parts of a valid scenario that cannot do what its author meant.
 """

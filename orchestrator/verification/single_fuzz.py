@@ -11,7 +11,7 @@ from orchestrator.harness.classes import running_parts
 from orchestrator.harness.classes_diagnosis import requests_without_nack
 from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
-from orchestrator.scenarios.files import write_scenario
+from orchestrator.scenarios.writing import write_scenario
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.repeat_hints import command_to_repeat
 from orchestrator.verification.fuzz import SavedFailure, run_fuzz

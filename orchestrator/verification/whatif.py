@@ -14,7 +14,7 @@ from orchestrator.console.spinner import showing_progress
 from orchestrator.harness.variants import implementation_of
 from orchestrator.results.truncated import as_truncated, is_truncated
 from orchestrator.results.whole_run import whole_run_of, worst_verdict
-from orchestrator.scenarios.files import write_scenario
+from orchestrator.scenarios.writing import write_scenario
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import LabPaths

@@ -28,7 +28,8 @@ from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.real_backend import RealBackend
 from orchestrator.harness.session import Session
 from orchestrator.results.journal import Journal
-from orchestrator.scenarios.files import FOLDER, read_scenario
+from orchestrator.scenarios.catalog import FOLDER
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import LAB_LOCK
 from orchestrator.utils.paths import LabPaths

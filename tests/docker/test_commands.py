@@ -18,7 +18,8 @@ from orchestrator.backends.rpc import Clients
 from orchestrator.backends.spec import ClusterSpec
 from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
-from orchestrator.scenarios.files import FOLDER, read_scenario
+from orchestrator.scenarios.catalog import FOLDER
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from paxos.checker import OK

@@ -6,8 +6,8 @@ from dataclasses import replace
 import pytest
 
 from orchestrator.backends.docker.engine import layouts_of, volumes_of
-from orchestrator.scenarios.files import read_scenario
 from orchestrator.scenarios.multi_catalog import multi_paths
+from orchestrator.scenarios.reading import read_scenario
 from tests.support.docker_lab import lab_of
 from tests.support.multi.etcdctl import ETCDCTLS, etcdctl, needs_etcdctl
 from tests.support.multi.full_store import FULL_KEY_COUNT, fill_and_list

@@ -21,7 +21,7 @@ from orchestrator.harness.network_faults import NetworkFaults
 from orchestrator.harness.outside import changes
 from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
-from orchestrator.scenarios.files import read_scenario
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from paxos.runner.run import Player

@@ -16,7 +16,8 @@ from orchestrator.backends.docker.provision import start_temporary
 from orchestrator.backends.spec import ClusterSpec, DiskUse, VariantCode
 from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
-from orchestrator.scenarios.files import BROKEN, read_scenario
+from orchestrator.scenarios.catalog import BROKEN
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from paxos.checker import VIOLATED

@@ -17,7 +17,8 @@ from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.spec import ClassesCode, ClusterSpec, DiskUse, VariantCode
 from orchestrator.cli.main import app
 from orchestrator.results.announcements import announcing
-from orchestrator.scenarios.files import find_scenario, read_scenario
+from orchestrator.scenarios.finding import find_scenario
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.classes_file import ClassesFile
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import HOME_VARIABLE, LabPaths

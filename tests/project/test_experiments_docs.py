@@ -8,7 +8,8 @@ from click.testing import CliRunner
 
 from orchestrator.cli.main import app
 from orchestrator.harness.variants import implementation_of
-from orchestrator.scenarios.files import BROKEN, FOLDER, broken_names, read_scenario, scenario_names
+from orchestrator.scenarios.catalog import BROKEN, FOLDER, broken_names, scenario_names
+from orchestrator.scenarios.reading import read_scenario
 from paxos.checker import check_lines
 from paxos.simulator.player import play
 from paxos.variants import VARIANTS

@@ -15,7 +15,7 @@ from typing import Any, Final
 from orchestrator.harness.simulation import play_sim
 from orchestrator.harness.variants import implementation_of
 from orchestrator.results.writer import collect
-from orchestrator.scenarios.files import read_scenario
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.paths import LabPaths
 from orchestrator.web.assets.core_archive import scenario_data
 from orchestrator.web.assets.stories import SEED, _count, _names, _varied

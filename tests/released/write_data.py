@@ -26,7 +26,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from node.state.formatting import read_directory
-from orchestrator.scenarios.files import read_scenario
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.paths import PROJECT
 from orchestrator.verification.explore import write_scenario
 from orchestrator.web.assets.stories import SEED

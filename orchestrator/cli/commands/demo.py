@@ -13,8 +13,9 @@ from orchestrator.harness.planned_run import PlannedRun, plan_run
 from orchestrator.harness.session import Session, counts_for
 from orchestrator.results.writer import Result
 from orchestrator.scenarios.catalog import broken_names
-from orchestrator.scenarios.files import find_scenario, read_scenario
+from orchestrator.scenarios.finding import find_scenario
 from orchestrator.scenarios.multi_catalog import broken_multi_names
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import LabPaths

@@ -7,7 +7,8 @@ from typing import Final
 import click
 
 from orchestrator.cli.options import protocol_option
-from orchestrator.scenarios.files import has_yaml_suffix, schema_comment
+from orchestrator.scenarios.finding import has_yaml_suffix
+from orchestrator.scenarios.writing import schema_comment
 from orchestrator.utils.command_hints import command
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.manual import with_manual_paths

@@ -101,11 +101,11 @@ def _from_arguments(entries: tuple[str, ...]) -> str:
 
 
 def _save(path: Path, scenario: dict[str, Any]) -> None:
-    from orchestrator.scenarios import files  # noqa: PLC0415 - slow to load
+    from orchestrator.scenarios import finding, writing  # noqa: PLC0415 - slow to load
 
-    if not files.has_yaml_suffix(path.name):
+    if not finding.has_yaml_suffix(path.name):
         raise LabError(f"--save writes a scenario, so {path} must end in .yaml")
-    files.write_scenario(path, scenario)
+    writing.write_scenario(path, scenario)
 
 
 def _text(result: Answer, width: int) -> str:

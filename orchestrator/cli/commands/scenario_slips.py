@@ -14,7 +14,7 @@ from orchestrator.console.reporters import BRIEF
 from orchestrator.harness.session import Session
 from orchestrator.results.stopped import StoppedResult
 from orchestrator.results.writer import Place, Result, collect
-from orchestrator.scenarios.files import find_scenario
+from orchestrator.scenarios.finding import find_scenario
 from orchestrator.scenarios.multi_catalog import name_of
 from orchestrator.scenarios.slips.results import with_errors
 from orchestrator.scenarios.slips.search import slips_of_run

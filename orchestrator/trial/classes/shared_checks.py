@@ -8,7 +8,7 @@ from orchestrator.results.checking import check_and_explain
 from orchestrator.results.run_folder import new_folder, write_json, write_verdict
 from orchestrator.results.writer import new_run_name
 from orchestrator.scenarios.catalog import BROKEN, broken_names
-from orchestrator.scenarios.files import read_with_data
+from orchestrator.scenarios.reading import read_with_data
 from orchestrator.trial.classes.user_errors import check_result
 from orchestrator.trial.proposer.failures import sentence_of
 from orchestrator.trial.report import PartResult

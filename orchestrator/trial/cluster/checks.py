@@ -15,7 +15,7 @@ from orchestrator.results.journal import NODE as LAB
 from orchestrator.results.store_trials import TRIAL_FILE
 from orchestrator.results.writer import keep_log, new_run_name
 from orchestrator.scenarios import catalog
-from orchestrator.scenarios.files import read_scenario
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.trial.cluster import schedules
 from orchestrator.trial.cluster.relayed_backend import RelayedBackend, relayed
 from orchestrator.trial.cluster.schedules import FaultSchedule

@@ -20,7 +20,7 @@ from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
 from orchestrator.harness.variants import implementation_of
 from orchestrator.results.writer import new_run_name
-from orchestrator.scenarios.files import write_scenario
+from orchestrator.scenarios.writing import write_scenario
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.signals import interruptible

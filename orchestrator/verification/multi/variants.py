@@ -27,7 +27,8 @@ from orchestrator.console.reporters import SCREEN
 from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
 from orchestrator.harness.variants import implementation_of
-from orchestrator.scenarios.files import find_scenario, read_scenario
+from orchestrator.scenarios.finding import find_scenario
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.repeat_hints import command_to_repeat

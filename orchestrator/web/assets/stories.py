@@ -24,8 +24,8 @@ from orchestrator.scenarios.catalog import (
     broken_names,
     scenario_names,
 )
-from orchestrator.scenarios.files import read_with_data
 from orchestrator.scenarios.multi_catalog import BROKEN_MULTI, broken_multi_names, multi_paths
+from orchestrator.scenarios.reading import read_with_data
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.resources import CODE

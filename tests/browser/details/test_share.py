@@ -10,7 +10,8 @@ from typing import Literal
 import pytest
 from playwright.sync_api import Browser, Page, expect
 
-from orchestrator.scenarios.files import FOLDER, read_scenario
+from orchestrator.scenarios.catalog import FOLDER
+from orchestrator.scenarios.reading import read_scenario
 from paxos.checker import merge
 from paxos.events import encode, event_id_of, narrate
 from tests.benchmarks.feed_load import serving_feed

@@ -16,7 +16,7 @@ from typing import Any
 import pytest
 from playwright.sync_api import Browser, Page, expect
 
-from orchestrator.scenarios.files import read_scenario
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.web.assets.stories import story_files
 from paxos.checker import merge
 from paxos.events import Event, event_id_of, narrate

@@ -11,7 +11,8 @@ from orchestrator.cli.main import app
 from orchestrator.live.not_sent import was_not_sent
 from orchestrator.live.refusal import sentence
 from orchestrator.results.latest import newer_unfinished_run
-from orchestrator.scenarios.files import find_scenario, read_scenario
+from orchestrator.scenarios.finding import find_scenario
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import HOME_VARIABLE, LabPaths
 from paxos.scenario.verbs import VERBS

@@ -18,7 +18,8 @@ from orchestrator.cli.commands import demo
 from orchestrator.cli.main import app
 from orchestrator.scenarios import catalog
 from orchestrator.scenarios.catalog import DEMO
-from orchestrator.scenarios.files import find_scenario, read_scenario
+from orchestrator.scenarios.finding import find_scenario
+from orchestrator.scenarios.reading import read_scenario
 from tests.support.paths import ROOT
 
 LIMIT_S: Final = 500

@@ -10,7 +10,7 @@ import sys
 import pytest
 
 from orchestrator.live.scenario_export import as_yaml
-from orchestrator.scenarios.files import read_scenario
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.errors import LabError
 from paxos import limits
 from paxos.checker import LogFormatError, check_path, whole_events

@@ -9,7 +9,7 @@ from click.testing import CliRunner
 
 from orchestrator.cli.main import app
 from orchestrator.scenarios import yaml_limits
-from orchestrator.scenarios.files import read_scenario
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.errors import LabError
 from orchestrator.verification import whatif
 from paxos.checker import LogFormatError, check_path, collector, run_description

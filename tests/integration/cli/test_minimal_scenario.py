@@ -9,7 +9,7 @@ import pytest
 from jsonschema import Draft7Validator
 
 from orchestrator.scenarios import catalog
-from orchestrator.scenarios.files import read_with_data
+from orchestrator.scenarios.reading import read_with_data
 from paxos import sandbox
 from paxos.scenario import parse
 from paxos.scenario.model import Command

@@ -11,13 +11,10 @@ from jsonschema import Draft7Validator
 
 from orchestrator.cli.commands.new import TEMPLATE
 from orchestrator.cli.main import app
-from orchestrator.scenarios.files import (
-    FOLDER,
-    find_scenario,
-    read_with_data,
-    schema_comment,
-    write_scenario,
-)
+from orchestrator.scenarios.catalog import FOLDER
+from orchestrator.scenarios.finding import find_scenario
+from orchestrator.scenarios.reading import read_with_data
+from orchestrator.scenarios.writing import schema_comment, write_scenario
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.resources import SCHEMA
 from paxos.scenario.schema import json_schema

@@ -16,7 +16,8 @@ from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
 from orchestrator.results.journal import NODE as LAB
 from orchestrator.results.journal import Journal
-from orchestrator.scenarios.files import FOLDER, read_scenario
+from orchestrator.scenarios.catalog import FOLDER
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.paths import LabPaths
 from paxos.checker import check_path, merge
 from paxos.events import Event, decode, event_id_of

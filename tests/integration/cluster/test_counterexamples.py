@@ -9,7 +9,8 @@ from typing import Final
 
 import pytest
 
-from orchestrator.scenarios.files import BROKEN, read_scenario
+from orchestrator.scenarios.catalog import BROKEN
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.verification.explore import write_scenario
 from paxos.events.rules import rule_label
 from paxos.explorer import ALWAYS, Model, explore

@@ -16,7 +16,7 @@ from orchestrator.backends.spec import ClusterSpec
 from orchestrator.harness.network_faults import NetworkFaults
 from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
-from orchestrator.scenarios.files import read_scenario
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.paths import LabPaths
 from paxos.events import decode
 from tests.released.lab_home import lab, live_cluster

@@ -21,7 +21,8 @@ from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.recording import Recording
 from orchestrator.harness.runner import Runner
 from orchestrator.results.writer import Result, collect
-from orchestrator.scenarios.files import FOLDER, read_scenario
+from orchestrator.scenarios.catalog import FOLDER
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.signals import braked
 from paxos.runner.step_executor import StepExecutor

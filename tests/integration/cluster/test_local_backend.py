@@ -29,7 +29,7 @@ from orchestrator.harness.real_backend import RealBackend
 from orchestrator.harness.runner import Runner
 from orchestrator.results.journal import Journal
 from orchestrator.results.writer import collect
-from orchestrator.scenarios.files import read_scenario
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import HOME_VARIABLE, LabPaths
 from paxos.checker import check_path

@@ -19,7 +19,8 @@ from orchestrator.harness.preflight import NodesUnavailable, cast
 from orchestrator.live.bells import Bells
 from orchestrator.live.refusal import Refusal
 from orchestrator.live.run import LiveRun
-from orchestrator.scenarios.files import find_scenario, read_scenario
+from orchestrator.scenarios.finding import find_scenario
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.paths import HOME_VARIABLE, LabPaths
 from paxos.storage.segment_names import PREPARED, segment_name

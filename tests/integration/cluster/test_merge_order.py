@@ -7,7 +7,8 @@ import pytest
 from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
 from orchestrator.results.journal import NODE as LAB
-from orchestrator.scenarios.files import FOLDER, read_scenario
+from orchestrator.scenarios.catalog import FOLDER
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.paths import LabPaths
 from paxos.checker.order.happened_before import merge
 from paxos.events import Event, decode, event_id_of

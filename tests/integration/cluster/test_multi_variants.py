@@ -6,7 +6,8 @@ import pytest
 
 from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
-from orchestrator.scenarios.files import find_scenario, read_scenario
+from orchestrator.scenarios.finding import find_scenario
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.paths import LabPaths
 from paxos.variants.multi import VARIANTS
 from tests.support.thorough import THOROUGH

@@ -2,7 +2,7 @@
 
 import pytest
 
-from orchestrator.scenarios.files import read_scenario
+from orchestrator.scenarios.reading import read_scenario
 from paxos.scenario.model import Command
 from tests.released.lab_home import lab, live_cluster
 from tests.released.played import events_of

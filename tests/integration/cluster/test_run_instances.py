@@ -14,7 +14,7 @@ from orchestrator.backends.spec import ClusterSpec
 from orchestrator.harness import recording
 from orchestrator.harness.runner import Runner
 from orchestrator.results.writer import Result, collect
-from orchestrator.scenarios.files import read_scenario
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.paths import LabPaths
 from paxos.checker import check_path
 

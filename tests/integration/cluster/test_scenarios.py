@@ -14,7 +14,8 @@ import pytest
 from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
 from orchestrator.results.writer import Result
-from orchestrator.scenarios.files import BROKEN, FOLDER, broken_names, read_scenario, scenario_names
+from orchestrator.scenarios.catalog import BROKEN, FOLDER, broken_names, scenario_names
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.paths import LabPaths
 from orchestrator.web.assets.core_archive import scenario_data
 from paxos.check import check_and_replay_path

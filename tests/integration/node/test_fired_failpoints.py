@@ -15,7 +15,7 @@ from orchestrator.backends.rpc import Clients
 from orchestrator.backends.spec import ClusterSpec
 from orchestrator.harness.runner import Runner
 from orchestrator.results.writer import collect
-from orchestrator.scenarios.files import read_scenario
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.paths import LabPaths
 from paxos.runner.faults import Faults
 from tests.support.multi.nodes import multi_cluster, start_put

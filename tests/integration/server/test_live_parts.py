@@ -9,7 +9,7 @@ import pytest
 from node.wire import paxos_pb2
 from orchestrator.live.recording import recorder
 from orchestrator.live.refusal import Refusal
-from orchestrator.scenarios.files import read_scenario
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from paxos.check import check_and_replay_path

@@ -24,7 +24,7 @@ from orchestrator.live import offer
 from orchestrator.live.bells import Bells
 from orchestrator.live.controller import ActiveRun
 from orchestrator.live.run_source import start_run
-from orchestrator.scenarios.files import read_scenario
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import HOME_VARIABLE, LabPaths
 from orchestrator.web.live import child_daemon

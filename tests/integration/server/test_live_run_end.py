@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from orchestrator.scenarios.files import read_scenario
+from orchestrator.scenarios.reading import read_scenario
 from paxos.check import check_and_replay_path
 from paxos.checker import OK
 from paxos.events import Event

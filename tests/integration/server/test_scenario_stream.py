@@ -15,7 +15,8 @@ from orchestrator.backends.spec import ClusterSpec, DiskUse
 from orchestrator.results import announcements, feed
 from orchestrator.results.announcements import KEPT_COUNT, announcing
 from orchestrator.results.journal import Journal
-from orchestrator.scenarios.files import find_scenario, read_scenario
+from orchestrator.scenarios.finding import find_scenario
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.paths import LabPaths
 from orchestrator.web.live import scenarios
 from tests.support.web.server import serving

@@ -5,7 +5,8 @@ from typing import Any
 from urllib.parse import unquote
 
 from orchestrator.harness.variants import implementation_of
-from orchestrator.scenarios.files import FOLDER, read_scenario
+from orchestrator.scenarios.catalog import FOLDER
+from orchestrator.scenarios.reading import read_scenario
 from paxos.checker import merge
 from paxos.events import encode
 from paxos.simulator.player import SimulatedRun, play

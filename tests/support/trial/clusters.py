@@ -1,6 +1,7 @@
 """Helpers that run single cluster schedules, with timeouts long enough for a loaded machine."""
 
-from orchestrator.scenarios.files import find_scenario, read_scenario
+from orchestrator.scenarios.finding import find_scenario
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.trial.cluster import checks, schedules
 from tests.support.trial.programs import trial
 

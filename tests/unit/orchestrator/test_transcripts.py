@@ -21,7 +21,8 @@ from orchestrator.backends.spec import ClusterSpec, DiskUse
 from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
 from orchestrator.live.recording.outcomes import outcome_of, summary
-from orchestrator.scenarios.files import find_scenario, read_scenario
+from orchestrator.scenarios.finding import find_scenario
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.paths import LabPaths
 from paxos.checker import check_lines
 from paxos.events.subject import BUILT_IN

@@ -13,7 +13,8 @@ from node.config import BadConfiguration, Config
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.cli.main import app
 from orchestrator.harness.planned_run import plan_run
-from orchestrator.scenarios.files import find_scenario, read_scenario
+from orchestrator.scenarios.finding import find_scenario
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.paths import LabPaths
 from orchestrator.web.assets.stories import story_files
 from paxos import check, sandbox

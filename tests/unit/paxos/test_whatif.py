@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from orchestrator.harness.variants import implementation_of
-from orchestrator.scenarios.files import broken_names
+from orchestrator.scenarios.catalog import broken_names
 from orchestrator.utils.paths import PROJECT
 from orchestrator.web.assets.stories import story_files
 from paxos.checker import check_lines, merge

@@ -10,8 +10,9 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from ruamel.yaml import YAML
 
-from orchestrator.scenarios.files import BROKEN as BROKEN_FOLDER
-from orchestrator.scenarios.files import FOLDER, read_scenario, read_with_data
+from orchestrator.scenarios.catalog import BROKEN as BROKEN_FOLDER
+from orchestrator.scenarios.catalog import FOLDER
+from orchestrator.scenarios.reading import read_scenario, read_with_data
 from orchestrator.web.assets.core_archive import scenario_data
 from orchestrator.web.assets.stories import story_files
 from paxos.events import Event, event_id_of, narrate

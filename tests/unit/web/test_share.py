@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from orchestrator.scenarios.files import FOLDER
+from orchestrator.scenarios.catalog import FOLDER
 from paxos.events import Event, event_id_of, narrate
 from paxos.sandbox import run as run_in_python
 from tests.released.random_recipes import User

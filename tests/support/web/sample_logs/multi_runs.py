@@ -1,6 +1,6 @@
 """Multi-Paxos logs for the web UI's tests."""
 
-from orchestrator.scenarios.files import read_scenario
+from orchestrator.scenarios.reading import read_scenario
 from paxos.checker import check_lines
 from paxos.multi_protocol import effects, messages
 from paxos.multi_protocol.commands import Command

@@ -5,8 +5,8 @@ from pathlib import Path
 import pytest
 
 from orchestrator.live import scenario_export
-from orchestrator.scenarios.files import read_scenario
 from orchestrator.scenarios.multi_catalog import MULTI_DEMO
+from orchestrator.scenarios.reading import read_scenario
 from paxos.events import narrate
 from tests.support.multi.transcripts import events_of, run_of, scenario_of, transcript_of, unmet
 

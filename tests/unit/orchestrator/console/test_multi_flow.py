@@ -10,8 +10,9 @@ from orchestrator.cli.main import app
 from orchestrator.console.explanations import why_text
 from orchestrator.console.multi import labels
 from orchestrator.scenarios.catalog import scenario_names
-from orchestrator.scenarios.files import find_scenario, read_scenario
+from orchestrator.scenarios.finding import find_scenario
 from orchestrator.scenarios.multi_catalog import broken_multi_names, multi_paths
+from orchestrator.scenarios.reading import read_scenario
 from paxos.checker import OK, check_lines
 from paxos.events import narrate
 from tests.support.multi.transcripts import (

@@ -8,7 +8,8 @@ from orchestrator.backends.membership import Absence, Membership
 from orchestrator.console.multi.transcript import multi_transcript_of
 from orchestrator.console.reporters import SCREEN
 from orchestrator.harness.preflight import NodesUnavailable, cast
-from orchestrator.scenarios.files import find_scenario, read_scenario
+from orchestrator.scenarios.finding import find_scenario
+from orchestrator.scenarios.reading import read_scenario
 from tests.support.multi.full_epochs import run_with_short_epochs
 from tests.support.multi.transcripts import run_of, scenario_of, transcript_of
 

@@ -8,7 +8,8 @@ import pytest
 from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
 from orchestrator.results.end_state import end_state
-from orchestrator.scenarios.files import BROKEN, read_scenario, read_with_data
+from orchestrator.scenarios.catalog import BROKEN
+from orchestrator.scenarios.reading import read_scenario, read_with_data
 from orchestrator.scenarios.slips.search import find_slips
 from orchestrator.utils.paths import LabPaths
 from paxos.sandbox.replay import skipped_commands

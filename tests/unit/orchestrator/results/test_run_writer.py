@@ -19,7 +19,8 @@ from orchestrator.results import writer as collecting
 from orchestrator.results.checking import Replay, check_and_explain, replaying
 from orchestrator.results.staging import aside_of, clear_leftovers, held, made, part_of
 from orchestrator.results.writer import Result, collect
-from orchestrator.scenarios.files import find_scenario, read_scenario
+from orchestrator.scenarios.finding import find_scenario
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.paths import LabPaths
 from paxos.check import check_and_replay_path
 from paxos.checker import explain_path

@@ -6,8 +6,9 @@ from typing import Any
 
 import pytest
 
-from orchestrator.scenarios.files import BROKEN, FOLDER, broken_names, read_scenario, scenario_names
+from orchestrator.scenarios.catalog import BROKEN, FOLDER, broken_names, scenario_names
 from orchestrator.scenarios.multi_catalog import BROKEN_MULTI, broken_multi_names, multi_paths
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.paths import PROJECT
 from orchestrator.verification.variant_docs import diff
 from orchestrator.web.assets.stories import (

@@ -11,7 +11,8 @@ from typing import Any
 
 import pytest
 
-from orchestrator.scenarios.files import BROKEN, read_scenario
+from orchestrator.scenarios.catalog import BROKEN
+from orchestrator.scenarios.reading import read_scenario
 from paxos.conformance import (
     DEPARTED,
     OK,

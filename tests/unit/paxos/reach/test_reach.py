@@ -8,7 +8,7 @@ import random
 import pytest
 
 from orchestrator.cli.main import run
-from orchestrator.scenarios.files import read_scenario
+from orchestrator.scenarios.reading import read_scenario
 from paxos.reach import staging
 from paxos.reach.answer import answer
 from paxos.reach.question import QuestionError, read_table

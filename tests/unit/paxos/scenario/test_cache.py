@@ -5,13 +5,13 @@ import shutil
 import pytest
 
 from orchestrator.scenarios.catalog import FOLDER
-from orchestrator.scenarios.files import read_with_data
+from orchestrator.scenarios.reading import read_with_data
 
 
 @pytest.fixture
 def bundled(tmp_path, monkeypatch):
-    monkeypatch.setattr("orchestrator.scenarios.files.FOLDER", tmp_path)
-    monkeypatch.setattr("orchestrator.scenarios.files._CACHE", tmp_path / "cache")
+    monkeypatch.setattr("orchestrator.scenarios.cache.FOLDER", tmp_path)
+    monkeypatch.setattr("orchestrator.scenarios.cache._CACHE", tmp_path / "cache")
     return shutil.copy(FOLDER / "partition.yaml", tmp_path / "partition.yaml")
 
 

@@ -6,7 +6,7 @@ import pytest
 
 from orchestrator.cli.commands.scenario import run_scenarios
 from orchestrator.harness.planned_run import plan_run
-from orchestrator.scenarios.files import read_scenario, read_with_data
+from orchestrator.scenarios.reading import read_scenario, read_with_data
 from orchestrator.utils.paths import PROJECT
 from paxos import sandbox
 from paxos.checker import merge

@@ -5,15 +5,9 @@ from typing import Any
 
 import pytest
 
-from orchestrator.scenarios.catalog import ORDER
-from orchestrator.scenarios.files import (
-    BROKEN,
-    FOLDER,
-    broken_names,
-    find_scenario,
-    read_scenario,
-    scenario_names,
-)
+from orchestrator.scenarios.catalog import BROKEN, FOLDER, ORDER, broken_names, scenario_names
+from orchestrator.scenarios.finding import find_scenario
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.errors import LabError
 from paxos.scenario import ScenarioError, parse
 from paxos.scenario.model import (

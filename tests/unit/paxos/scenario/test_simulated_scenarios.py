@@ -17,7 +17,8 @@ from orchestrator.cli.main import app
 from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
 from orchestrator.results.writer import Result
-from orchestrator.scenarios.files import BROKEN, FOLDER, broken_names, read_scenario, scenario_names
+from orchestrator.scenarios.catalog import BROKEN, FOLDER, broken_names, scenario_names
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.paths import HOME_VARIABLE, PROJECT, LabPaths
 from paxos.checker import OK, check_path, merge
 from paxos.scenario import IndexedEvents, Run, check_expectations, parse

@@ -8,7 +8,8 @@ import pytest
 from ruamel.yaml import YAML
 
 from orchestrator.harness.simulation import play_sim
-from orchestrator.scenarios.files import FOLDER, read_scenario
+from orchestrator.scenarios.catalog import FOLDER
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.scenarios.slips import field_types
 from orchestrator.scenarios.slips.search import find_slips
 from paxos.scenario import parse

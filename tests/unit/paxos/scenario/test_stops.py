@@ -9,8 +9,9 @@ from orchestrator.console.console import make_console
 from orchestrator.console.stops import Stop, wait_at_stop
 from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
-from orchestrator.scenarios.files import find_scenario, read_scenario
+from orchestrator.scenarios.finding import find_scenario
 from orchestrator.scenarios.multi_catalog import MULTI_DEMO
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.enter import wait_for_enter
 from orchestrator.utils.paths import LabPaths
 from paxos.scenario.reading import Names, ScenarioError

@@ -3,8 +3,9 @@
 import pytest
 from jsonschema import Draft7Validator
 
-from orchestrator.scenarios.files import FOLDER, read_with_data
+from orchestrator.scenarios.catalog import FOLDER
 from orchestrator.scenarios.multi_catalog import name_of
+from orchestrator.scenarios.reading import read_with_data
 from paxos.events.messages import CARRIED
 from paxos.protocol.config import CORE_NAMES
 from paxos.scenario import Names, ScenarioError, parse, read_step, shapes, verbs

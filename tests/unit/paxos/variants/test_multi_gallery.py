@@ -10,8 +10,9 @@ from click.testing import CliRunner
 from orchestrator.cli.main import app
 from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
-from orchestrator.scenarios.files import find_scenario, read_scenario
+from orchestrator.scenarios.finding import find_scenario
 from orchestrator.scenarios.multi_catalog import broken_multi_names
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.paths import HOME_VARIABLE, LabPaths
 from orchestrator.verification.multi import variants as multi_variants
 from paxos.checker import OK

@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 from orchestrator.live.earlier_log import before_next_part
-from orchestrator.scenarios.files import read_scenario
+from orchestrator.scenarios.reading import read_scenario
 from paxos.checker import check_lines
 from paxos.events import Event
 from paxos.scenario import parse

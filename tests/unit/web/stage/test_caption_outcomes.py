@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from orchestrator.scenarios.files import read_scenario
+from orchestrator.scenarios.reading import read_scenario
 from paxos.checker import check_lines
 from tests.support.multi.transcripts import events_of, run_of
 from tests.support.paths import ROOT

@@ -35,7 +35,8 @@ from orchestrator.cli.commands.scenario_cluster import Placement
 from orchestrator.cli.main import app
 from orchestrator.cli.step_progress import StepProgress
 from orchestrator.harness.session import Session
-from orchestrator.scenarios.files import find_scenario, read_scenario
+from orchestrator.scenarios.finding import find_scenario
+from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import HOME_VARIABLE, LabPaths
 from tests.support.fakes import Engine, Programs, pretended_engine
