@@ -17,25 +17,25 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any, Final
 
-from paxos.grading.exercises.clashes import file_clashes
-from paxos.grading.exercises.loops import EndlessLoop, compile_limited
-from paxos.grading.exercises.source import (
+from paxos.protocol import ROLES
+from paxos.text import EncodingError
+from paxos.user_classes.handler_errors import (
+    CHANGED_IN_PLACE,
+    NAMED_METHODS,
+    attribute_hint,
+    content_error,
+    method_hint,
+    shape_error,
+)
+from paxos.user_classes.loops import EndlessLoop, compile_limited
+from paxos.user_classes.selection import classes_by_role, override_problem
+from paxos.user_classes.source import (
     cache_lines,
     decoded,
     empty_module,
     rename_advice,
     take_future_flags,
 )
-from paxos.grading.exercises.texts import EXERCISES, method_hint
-from paxos.grading.handler_errors import (
-    CHANGED_IN_PLACE,
-    attribute_hint,
-    content_error,
-    shape_error,
-)
-from paxos.grading.own_classes import classes_by_role, override_problem
-from paxos.protocol import ROLES
-from paxos.text import EncodingError
 
 _MODULE: Final = "_paxos_own_classes"
 """Module name for the loaded file. Under its own name, ``node.py`` would hide the package node."""
@@ -43,24 +43,33 @@ _MAX_MESSAGE_LENGTH: Final = 300
 _SERVER: Final = re.compile(r"PAXOS_LISTEN|(import|from) grpc")
 _SUBCLASS: Final = re.compile(r"class .*\(.*\b(Acceptor|Proposer|Learner)\b")
 
+type Prepare = Callable[[str, list[type]], None]
+"""A function of the file's text and all its classes, which may change or refuse the classes."""
+type SourceCheck = Callable[[ast.Module], str]
+"""A function that returns "line N: problem" for a file that must not run, or else ``""``."""
+
 
 class BadClass(Exception):
     """A file or class that cannot be used. The message gives the file and line."""
 
 
-def load(path: Path, prepare: Callable[[str, list[type]], None] | None = None) -> dict[str, Any]:
+def load(
+    path: Path, prepare: Prepare | None = None, check_source: SourceCheck | None = None
+) -> dict[str, Any]:
     """Return the role classes that a file defines or imports, keyed by ``Roles`` field.
 
     A class that is a base of another class in the file is ignored.
 
     Args:
-        prepare: called with the file's text and all its classes, before they are checked.
+        prepare: called after the file has run, before its classes are checked.
+        check_source: called before the file runs.
 
     Raises:
         BadClass: the file fails to run, has no role class, or has several for one role.
     """
     text = _read(path)
-    defined = [value for value in vars(_run(path, text)).values() if isinstance(value, type)]
+    module = _run(path, text, check_source)
+    defined = [value for value in vars(module).values() if isinstance(value, type)]
     if prepare:
         prepare(text, defined)
     class_by_role = {}
@@ -82,14 +91,14 @@ def load(path: Path, prepare: Callable[[str, list[type]], None] | None = None) -
 
 
 def load_guarded(
-    path: Path, prepare: Callable[[str, list[type]], None] | None = None
+    path: Path, prepare: Prepare | None = None, check_source: SourceCheck | None = None
 ) -> dict[str, Any]:
     """Load a file's classes. A handler that raises or returns a wrong type raises ``BadClass``.
 
     Raises:
         BadClass: the file cannot be loaded.
     """
-    classes = load(path, prepare)
+    classes = load(path, prepare, check_source)
     for role, role_class in classes.items():
         for name in dir(getattr(ROLES, role)):
             if name.startswith("on_") or name == "begin":
@@ -122,9 +131,8 @@ def raised(path: Path, error: BaseException, subject: str, otherwise: str) -> Ba
     """
     stack = traceback.extract_tb(error.__traceback__)
     frames = [(frame.filename, frame.lineno) for frame in stack]
-    # The answer to an exercise may have been called by a handler that the student has not written.
-    answers = [call.name for call in stack if any(call.name == x.name for x in EXERCISES)]
-    subject = answers[-1] if answers and subject.startswith("on_") else subject
+    named = [frame.name for frame in stack if frame.name in NAMED_METHODS]
+    subject = named[-1] if named and subject.startswith("on_") else subject
     problem = f"raised {type(error).__name__}: {str(error)[:_MAX_MESSAGE_LENGTH]}".rstrip(": .")
     problem += attribute_hint(error) + method_hint(error)
     if isinstance(error, SyntaxError):
@@ -156,7 +164,7 @@ def _read(path: Path) -> str:
         raise BadClass(f"{problem} {rename_advice(path)}".rstrip()) from error
 
 
-def _run(path: Path, source: str) -> ModuleType:
+def _run(path: Path, source: str, check_source: SourceCheck | None) -> ModuleType:
     # Do not execute a server script: it would never return.
     if _SERVER.search(source) and not _SUBCLASS.search(source):
         raise _no_class(path, source)
@@ -168,13 +176,14 @@ def _run(path: Path, source: str) -> ModuleType:
     try:
         tree = ast.parse(source, path)
         flags = take_future_flags(tree)
-        if (clash := next(file_clashes(tree), None)) is None:
+        problem = check_source(tree) if check_source else ""
+        if not problem:
             code = compile_limited(tree, str(path), vars(module), flags)
             exec(code, vars(module))  # noqa: S102 - running it is the purpose
     except BaseException as error:  # User code may raise anything, even SystemExit.
         raise raised(path, error, "the file", path.name) from error
-    if clash:
-        raise BadClass(f"{path.name}, line {clash.line}: {clash.sentence}.")
+    if problem:
+        raise BadClass(f"{path.name}, {problem}.")
     return module
 
 

@@ -18,11 +18,12 @@ from orchestrator.harness.variants import implementation_of
 from orchestrator.utils.classes_file import ClassesFile
 from orchestrator.utils.errors import LabError
 from paxos.events.rules import OWN_CLASSES
+from paxos.grading.exercises.clashes import clash_problem
 from paxos.grading.exercises.missing import missing_text
-from paxos.grading.output import CallOutput
 from paxos.grading.usage import missing_or_uncalled
 from paxos.protocol import ROLES, Instance, Roles, Settings
 from paxos.simulator.implementation import Implementation
+from paxos.user_classes.output import CallOutput
 
 _PRINT_LIMIT_CHARS: Final = 20_000
 
@@ -47,7 +48,9 @@ class LoadedClasses:
             self._path = Path(folder, classes.name)
             self._path.write_bytes(classes.source())
             with self._locating_errors("creating a role"), self._output:
-                role_classes = custom_roles.load_guarded(self._path, self._require_exercises)
+                role_classes = custom_roles.load_guarded(
+                    self._path, self._require_exercises, clash_problem
+                )
                 self._implementation = Implementation(Roles(**role_classes), name=OWN_CLASSES)
                 Instance.new(1, 1, (1, 2, 3), Settings(), self._implementation.roles)
         for role, own in role_classes.items():

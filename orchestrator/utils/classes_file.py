@@ -10,9 +10,8 @@ from pathlib import Path
 
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import object_in
-from paxos.grading.exercises.source import decoded, rename_advice
-from paxos.grading.own_classes import FILE_LIMIT_BYTES
 from paxos.text import EncodingError
+from paxos.user_classes.source import FILE_LIMIT_BYTES, decoded, rename_advice
 
 
 @dataclass(frozen=True, slots=True)

@@ -5,7 +5,7 @@ from collections.abc import Callable
 from typing import Final
 
 from paxos.grading.calls import InvalidCall
-from paxos.grading.exercises.loops import EndlessLoop
+from paxos.user_classes.loops import EndlessLoop
 
 _OUR_PACKAGES: Final = ("paxos.", "node.", "orchestrator.")
 _USERS_OF_RESULTS: Final = (

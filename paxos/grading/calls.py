@@ -5,9 +5,14 @@ from typing import Any, Final, NamedTuple
 
 from paxos import protocol
 from paxos.events.messages import REPLIES
-from paxos.grading.handler_errors import CHANGED_IN_PLACE, content_error, field_values, shape_error
-from paxos.grading.output import CallOutput
 from paxos.protocol.kinds import message_kind
+from paxos.user_classes.handler_errors import (
+    CHANGED_IN_PLACE,
+    content_error,
+    field_values,
+    shape_error,
+)
+from paxos.user_classes.output import CallOutput
 
 _MAX_STORED_CALLS: Final = 5_000
 """The number of calls that are stored with their results, to be repeated later."""

@@ -18,9 +18,9 @@ from paxos.grading.exercises.layout import globals_read
 from paxos.grading.exercises.missing import Missing
 from paxos.grading.exercises.statements import Skipped
 from paxos.grading.exercises.texts import EXERCISES, Exercise
-from paxos.grading.handler_errors import attribute_hint, content_error, shape_error
 from paxos.grading.versions import web_version_hint
 from paxos.protocol import Effect
+from paxos.user_classes.handler_errors import attribute_hint, content_error, shape_error
 
 Cause = Missing | Skipped | BaseException
 """The reason why an answer could not be checked to the end."""

@@ -9,9 +9,8 @@ import traceback
 from types import FrameType
 from typing import Any, Final
 
-from paxos.grading.exercises.loops import EndlessLoop, compile_limited, running_frames
-from paxos.grading.exercises.texts import method_hint
-from paxos.grading.handler_errors import attribute_hint
+from paxos.user_classes.handler_errors import attribute_hint, method_hint
+from paxos.user_classes.loops import EndlessLoop, compile_limited, running_frames
 
 _OUTPUT_LIMIT_CHARS: Final = 2_000
 _MESSAGE_LIMIT_CHARS: Final = 500

@@ -12,7 +12,6 @@ from typing import Any, Final
 
 from paxos.grading.execution import described, error_lines, execute
 from paxos.grading.exercises.clashes import file_clashes
-from paxos.grading.exercises.source import empty_module, take_future_flags
 from paxos.grading.exercises.statements import (
     SKIPPED_LIMIT_COUNT,
     Skipped,
@@ -20,6 +19,7 @@ from paxos.grading.exercises.statements import (
     without_syntax_errors,
 )
 from paxos.grading.versions import VersionFailures
+from paxos.user_classes.source import empty_module, take_future_flags
 
 Failure = tuple[Sequence[int], str]
 """The lines of a traceback in the file, the outermost first, and what went wrong."""

@@ -6,11 +6,11 @@ from contextlib import contextmanager
 from functools import wraps
 from typing import Any
 
-from paxos.grading.exercises.loops import running_frames
 from paxos.grading.exercises.missing import CALLERS, Missing
 from paxos.grading.exercises.texts import Exercise
 from paxos.grading.rule_check.display import shown, state_lines
 from paxos.protocol import ROLES
+from paxos.user_classes.loops import running_frames
 
 
 class AnswerObserver:

@@ -15,7 +15,6 @@ from paxos.grading.exercises.clashes import has_supplied_code
 from paxos.grading.exercises.file import role_classes, solved_names
 from paxos.grading.exercises.missing import CALLERS, Missing, missing_exercises, never_called
 from paxos.grading.exercises.texts import EXERCISES, Exercise
-from paxos.grading.output import CallOutput
 from paxos.grading.rule_check.search import INSTANCE, sent, started
 from paxos.protocol import (
     Accept,
@@ -30,6 +29,7 @@ from paxos.protocol import (
     Roles,
     Stored,
 )
+from paxos.user_classes.output import CallOutput
 
 _NODE_COUNT: Final = 3
 _LOW: Final = Ballot(1, 2)

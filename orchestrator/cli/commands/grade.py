@@ -27,7 +27,7 @@ from orchestrator.utils.signals import interruptible, undisturbed
 from orchestrator.utils.terminal import escaped
 from orchestrator.utils.wrapping import text_width, wrapped
 from paxos.grading.exercises.grade import Grade
-from paxos.grading.exercises.source import rename_advice
+from paxos.user_classes.source import rename_advice
 
 
 def are_submissions(words: Sequence[str]) -> bool:

@@ -37,7 +37,6 @@ from paxos.grading.attribution import CheckerError, checker_error
 from paxos.grading.calls import InvalidCall
 from paxos.grading.exercises.grade import Grade
 from paxos.grading.exercises.missing import Missing
-from paxos.grading.exercises.source import cache_lines, decoded, rename_advice
 from paxos.grading.exercises.statements import Skipped
 from paxos.grading.exercises.texts import Exercise
 from paxos.grading.loading import Failure
@@ -45,6 +44,7 @@ from paxos.grading.versions import version_advice
 from paxos.sandbox.user_code.checks import Check
 from paxos.sandbox.user_code.grade import Graded, SeveralClasses, check_answer
 from paxos.text import EncodingError
+from paxos.user_classes.source import cache_lines, decoded, rename_advice
 
 _FATAL_LIMIT_COUNT: Final = 5
 """How many statements outside the answers may end the process, or use up its time."""

@@ -10,9 +10,9 @@ from typing import Final
 from orchestrator.trial.classes.results import ExerciseResult
 from orchestrator.trial.report import Outcome
 from paxos.grading.exercises.grade import Grade
-from paxos.grading.exercises.source import decoded
 from paxos.limits import shortened
 from paxos.text import EncodingError
+from paxos.user_classes.source import decoded
 
 _DECLARATION: Final = re.compile(r"\A((?:.*\n)??[ \t\f]*#.*?coding[:=][ \t]*)[-\w.]+")
 """A ``# coding:`` line (PEP 263). Python obeys it, so it must name the new encoding."""

@@ -17,8 +17,9 @@ from orchestrator.trial.classes.user_errors import located
 from orchestrator.utils.classes_file import ClassesFile
 from paxos import protocol
 from paxos.grading.calls import CallMonitor
+from paxos.grading.exercises.clashes import clash_problem
 from paxos.grading.exercises.file import empty_exercises, fill_in
-from paxos.grading.handler_errors import mutable_part
+from paxos.user_classes.handler_errors import mutable_part
 
 Handler = Callable[..., Any]
 Call = tuple[str, Handler, Any, tuple[Any, ...], tuple[tuple[str, Any], ...]]
@@ -64,7 +65,7 @@ class Guard:
         """Load the classes, wrap their handlers with checks, and return them by role."""
         self._monitor = CallMonitor(partial(located, self.path))
         self.call = object()
-        classes = custom_roles.load(self.path, self._prepare)
+        classes = custom_roles.load(self.path, self._prepare, clash_problem)
         self.snapshot = ClassesFile.of(self.path, self.path.read_bytes())
         for role, kind in classes.items():
             self._make_one(role, kind)

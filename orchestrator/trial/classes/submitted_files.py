@@ -17,9 +17,9 @@ from orchestrator.trial.classes.assignments import STORE, WRITE_PAXOS, Assignmen
 from orchestrator.trial.store.recognition import extends_lab_role, has_node, is_store
 from orchestrator.utils.paths import PROJECT
 from paxos.grading.exercises.file import has_empty_body
-from paxos.grading.exercises.source import roughly_decoded
 from paxos.grading.exercises.statements import without_syntax_errors
 from paxos.grading.exercises.texts import EXERCISES
+from paxos.user_classes.source import roughly_decoded
 
 _SIZE_LIMIT_BYTES: Final = 1 << 20
 _MEMBER_LIMIT_COUNT: Final = 200

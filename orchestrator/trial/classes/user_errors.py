@@ -9,8 +9,8 @@ from orchestrator.trial.output import last_lines
 from orchestrator.trial.report import Outcome, PartResult
 from orchestrator.utils.manual import with_manual_paths
 from paxos.grading.calls import InvalidCall
-from paxos.grading.exercises.loops import EndlessLoop
 from paxos.sandbox.user_code.checks import Check
+from paxos.user_classes.loops import EndlessLoop
 
 
 def located(path: Path, invalid: InvalidCall) -> BadClass:

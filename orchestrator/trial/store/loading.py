@@ -17,8 +17,8 @@ from types import CodeType, ModuleType
 from typing import Any, Final, NoReturn, override
 from unittest import mock
 
-from paxos.grading.exercises.source import cache_lines, decoded, empty_module
 from paxos.text import EncodingError
+from paxos.user_classes.source import cache_lines, decoded, empty_module
 
 Modules = dict[str, ModuleType]
 _PLUMBING: Final = ("IO", "Disk", "encode")

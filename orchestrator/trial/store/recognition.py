@@ -4,7 +4,7 @@ import re
 from pathlib import Path
 from typing import Final
 
-from paxos.grading.exercises.source import roughly_decoded
+from paxos.user_classes.source import roughly_decoded
 
 _HANDLER: Final = re.compile(r"(?m)^[ \t]*def +on_request\b")
 _USES_IO: Final = re.compile(r"\bio\b")

@@ -50,6 +50,12 @@ def file_clashes(tree: ast.Module) -> Iterator[Clash]:
         yield from _class_clashes(owner)
 
 
+def clash_problem(tree: ast.Module) -> str:
+    """Describe a file's first clash and its line for the loader, or return ``""``."""
+    clash = next(file_clashes(tree), None)
+    return f"line {clash.line}: {clash.sentence}" if clash else ""
+
+
 def has_supplied_code(tree: ast.Module) -> bool:
     """Return whether a file is that of the exercises, as opposed to any other file of classes."""
     return any(is_supplied(node) for owner in _owners(tree) for node in owner.body)

@@ -10,9 +10,9 @@ from dataclasses import dataclass, field
 from itertools import combinations
 from typing import Final
 
-from paxos.grading.exercises.source import symbol_table
 from paxos.grading.exercises.statements import without_syntax_errors
 from paxos.grading.exercises.texts import EXERCISES, Exercise
+from paxos.user_classes.source import take_future_flags
 
 _EXERCISE_NAMES: Final = frozenset(exercise.name for exercise in EXERCISES)
 
@@ -70,6 +70,21 @@ def globals_read(source: str) -> set[str]:
             yield from read(child)
 
     return set(read(symbol_table(source, "<answer>")))
+
+
+def symbol_table(source: str, filename: str) -> symtable.SymbolTable:
+    """Return the symbol table of code that may import from ``__future__`` below its first line.
+
+    Python 3.14 rejects such an import here, so it is disguised as an ordinary one.
+    """
+    tree = ast.parse(source, filename)
+    statements = set(tree.body)
+    take_future_flags(tree)
+    lines = source.split("\n")
+    for future_import in statements.difference(tree.body):
+        index = future_import.lineno - 1
+        lines[index] = lines[index].replace("__future__", "future")
+    return symtable.symtable("\n".join(lines), filename, "exec")
 
 
 def attributes_used(tree: ast.AST) -> set[str]:

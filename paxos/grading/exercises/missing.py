@@ -13,9 +13,9 @@ from typing import Final
 
 from paxos.grading.exercises.clashes import has_supplied_code
 from paxos.grading.exercises.file import empty_exercises, role_classes, solved_names
-from paxos.grading.exercises.source import roughly_decoded
 from paxos.grading.exercises.statements import without_syntax_errors
 from paxos.grading.exercises.texts import EXERCISES, Exercise, label
+from paxos.user_classes.source import roughly_decoded
 
 CALLERS: Final = {"pick_value": "highest_report", "find_chosen": "on_accepted"}
 """The supplied method that calls each exercise which is not a handler."""

@@ -233,14 +233,3 @@ return state, []  # Keep waiting.""",
 def label(exercise: Exercise) -> str:
     """Return a name such as "exercise 1 (on_prepare)"."""
     return f"exercise {EXERCISES.index(exercise) + 1} ({exercise.name})"
-
-
-def method_hint(error: BaseException) -> str:
-    """Explain a ``NameError`` about an exercise's method. Return ``""`` for any other error."""
-    name = error.name if isinstance(error, NameError) else None
-    if not any(exercise.name == name for exercise in EXERCISES):
-        return ""
-    return (
-        f". It is a method, so only another method can call it, as self.{name}(...). "
-        "Remove any call outside a method; the checks call it for you"
-    )

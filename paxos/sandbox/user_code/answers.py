@@ -32,12 +32,13 @@ from paxos.grading.exercises.file import (
 )
 from paxos.grading.exercises.texts import EXERCISES, Exercise, label
 from paxos.grading.loading import new_module
-from paxos.grading.output import CallOutput
-from paxos.grading.own_classes import FILE_LIMIT_BYTES, classes_by_role, override_problem
 from paxos.grading.versions import web_version_hint
 from paxos.protocol import Roles
 from paxos.sandbox.recipe import SandboxError
 from paxos.sandbox.user_code.edited_code import normalized, parsed
+from paxos.user_classes.output import CallOutput
+from paxos.user_classes.selection import classes_by_role, override_problem
+from paxos.user_classes.source import FILE_LIMIT_BYTES
 
 _OWNERS: Final = ("MyAcceptor", "MyProposer", "MyLearner")
 

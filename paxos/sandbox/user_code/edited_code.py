@@ -8,7 +8,7 @@ import re
 import textwrap
 from typing import Final
 
-from paxos.grading.exercises.source import symbol_table
+from paxos.grading.exercises.layout import symbol_table
 from paxos.grading.versions import web_version_hint
 from paxos.sandbox.recipe import SandboxError
 

@@ -7,7 +7,7 @@ from orchestrator.trial.classes.results import ExerciseResult
 from orchestrator.trial.report import Outcome
 from paxos.grading.exercises.file import assembled, skeleton
 from paxos.grading.exercises.grade import Grade
-from paxos.grading.exercises.source import decoded
+from paxos.user_classes.source import decoded
 from tests.support.core.exercise_answers import OTHER_STYLE, SOLUTIONS
 from tests.support.thorough import THOROUGH
 

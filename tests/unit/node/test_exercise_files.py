@@ -8,9 +8,11 @@ from node import custom_roles
 from orchestrator.trial.classes.answers import AnswerGuard
 from orchestrator.utils.classes_file import ClassesFile, read_snapshot
 from orchestrator.utils.errors import LabError
+from paxos.grading.exercises.clashes import clash_problem
 from paxos.grading.exercises.file import fill_in, skeleton
 from paxos.grading.exercises.missing import is_exercise_file, missing_exercises
 from paxos.grading.exercises.texts import EXERCISES
+from paxos.user_classes.handler_errors import NAMED_METHODS
 from tests.support.core.submissions import FIRST_ONLY, LACKING, RIGHT, SAVED, with_text
 from tests.support.paths import ROOT
 
@@ -29,7 +31,7 @@ def missing_in(path, content, **options):
 
     missing = []
     path.write_bytes(content if isinstance(content, bytes) else content.encode())
-    custom_roles.load(path, prepare)
+    custom_roles.load(path, prepare, clash_problem)
     return {stub.exercise.name: stub for stub in missing}
 
 
@@ -119,3 +121,7 @@ def test_error_names_a_file_to_which_an_editor_added_txt(path):
 def test_call_of_an_answer_outside_a_method_is_explained(path):
     with pytest.raises(custom_roles.BadClass, match=r"as self\.pick_value"):
         missing_in(path, RIGHT + "assert pick_value([], 'apple') == 'apple'\n")
+
+
+def test_errors_name_the_method_of_each_exercise():
+    assert {exercise.name for exercise in EXERCISES} == NAMED_METHODS

@@ -8,13 +8,13 @@ from unittest.mock import Mock
 import pytest
 
 from paxos import Acceptor
-from paxos.grading.exercises import loops
 from paxos.grading.exercises.file import assembled
 from paxos.grading.exercises.statements import defined_names, without_syntax_errors
 from paxos.grading.exercises.texts import EXERCISES
 from paxos.sandbox import api
 from paxos.sandbox.user_code import checks
 from paxos.sandbox.user_code.grade import check_answer
+from paxos.user_classes import loops
 from tests.support.core import submissions
 from tests.support.core.exercise_answers import SOLUTIONS, edited
 from tests.support.core.submissions import AWKWARD, RIGHT, picking, with_answers, with_imports

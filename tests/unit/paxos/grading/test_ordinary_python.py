@@ -7,10 +7,11 @@ import pytest
 
 from node import custom_roles
 from paxos import Accept, Ballot, Prepare, Proposal
-from paxos.grading.exercises import loops
+from paxos.grading.exercises.clashes import clash_problem
 from paxos.sandbox import SandboxError, api
 from paxos.sandbox.user_code.answers import file_text, guarded_roles
 from paxos.sandbox.user_code.handler import describe_error, repaired_implementation
+from paxos.user_classes import loops
 from paxos.variants import VARIANTS
 from tests.support.core.exercise_answers import SOLUTIONS, edited
 from tests.support.paths import RELEASED
@@ -41,7 +42,7 @@ def load(tmp_path, monkeypatch):
 
     def load(text):
         (tmp_path / "my_paxos.py").write_text(text, encoding="utf-8")
-        return custom_roles.load(tmp_path / "my_paxos.py")
+        return custom_roles.load(tmp_path / "my_paxos.py", check_source=clash_problem)
 
     return load
 

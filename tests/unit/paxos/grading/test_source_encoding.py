@@ -2,8 +2,8 @@
 
 import pytest
 
-from paxos.grading.exercises.source import decoded
 from paxos.text import EncodingError
+from paxos.user_classes.source import decoded
 
 HARMLESS = '# José\ndef f():\n    """Größe.\n    """\n'
 

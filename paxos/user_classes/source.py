@@ -5,7 +5,6 @@ import __future__
 import ast
 import linecache
 import re
-import symtable
 import sys
 from importlib.machinery import ModuleSpec, SourceFileLoader
 from pathlib import Path
@@ -13,6 +12,9 @@ from types import ModuleType
 from typing import Final
 
 from paxos.text import EncodingError, decode_text
+
+FILE_LIMIT_BYTES: Final = 64 * 1024
+"""The size limit of ``--classes``, which passes the file to a container in a variable."""
 
 _INDENT: Final = re.compile(r"(?m)^[ \t\xa0]+")
 _COMMENT_OR_STRING: Final = re.compile(
@@ -93,21 +95,6 @@ def take_future_flags(tree: ast.Module) -> int:
                 for feature in filter(None, features):
                     flags |= feature.compiler_flag
     return flags
-
-
-def symbol_table(source: str, filename: str) -> symtable.SymbolTable:
-    """Return the symbol table of code that may import from ``__future__`` below its first line.
-
-    Python 3.14 rejects such an import here, so it is disguised as an ordinary one.
-    """
-    tree = ast.parse(source, filename)
-    statements = set(tree.body)
-    take_future_flags(tree)
-    lines = source.split("\n")
-    for future_import in statements.difference(tree.body):
-        index = future_import.lineno - 1
-        lines[index] = lines[index].replace("__future__", "future")
-    return symtable.symtable("\n".join(lines), filename, "exec")
 
 
 def rename_advice(path: Path) -> str:

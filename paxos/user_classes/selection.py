@@ -7,9 +7,6 @@ from typing import Any, Final
 
 from paxos import protocol
 
-FILE_LIMIT_BYTES: Final = 64 * 1024
-"""The size limit of ``--classes``, which passes the file to a container in a variable."""
-
 _BASES: Final = {
     "acceptor": protocol.Acceptor,
     "proposer": protocol.Proposer,

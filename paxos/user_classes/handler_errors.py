@@ -1,6 +1,6 @@
 """Descriptions of what is wrong with the result or the exception of a user's handler.
 
-``paxos-lab try`` and the web UI's exercises share them. A handler is a method such as
+A node, ``paxos-lab try`` and the web UI's exercises share them. A handler is a method such as
 ``on_prepare``, which returns the role's next state and a list of effects. A function that describes
 a problem returns an empty string if there is none.
 """
@@ -18,6 +18,14 @@ from paxos import protocol
 CHANGED_IN_PLACE: Final = (
     "changes a state in place. Return a new one: dataclasses.replace(self, ...)"
 )
+NAMED_METHODS: Final = frozenset(
+    {"on_prepare", "on_accept", "on_promise", "pick_value", "find_chosen"}
+)
+"""The methods that an error names instead of the handler that called them.
+
+A student writes these methods, and may not have written that handler. A node logs the error, so it
+needs the names without the exercises.
+"""
 _MAX_NODE_ID: Final = 9
 _SCALARS: Final = (int, str, bool)
 
@@ -58,6 +66,17 @@ def attribute_hint(error: BaseException) -> str:
     names = [field.name for field in fields(owner)] if is_dataclass(owner) else []
     names += getattr(owner, "_fields", ())
     return f". Its fields are {', '.join(names)}" if names else ""
+
+
+def method_hint(error: BaseException) -> str:
+    """Explain a ``NameError`` about one of ``NAMED_METHODS``. Return ``""`` for any other error."""
+    name = error.name if isinstance(error, NameError) else None
+    if name not in NAMED_METHODS:
+        return ""
+    return (
+        f". It is a method, so only another method can call it, as self.{name}(...). "
+        "Remove any call outside a method; the checks call it for you"
+    )
 
 
 @functools.cache
