@@ -17,6 +17,7 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any, Final
 
+from node.runtime.bad_class import BadClass
 from paxos.protocol import ROLES
 from paxos.text import EncodingError
 from paxos.user_classes.handler_errors import (
@@ -28,14 +29,9 @@ from paxos.user_classes.handler_errors import (
     shape_error,
 )
 from paxos.user_classes.loops import EndlessLoop, compile_limited
+from paxos.user_classes.module import cache_lines, empty_module, take_future_flags
 from paxos.user_classes.selection import classes_by_role, override_problem
-from paxos.user_classes.source import (
-    cache_lines,
-    decoded,
-    empty_module,
-    rename_advice,
-    take_future_flags,
-)
+from paxos.user_classes.source import decoded, rename_advice
 
 _MODULE: Final = "_paxos_own_classes"
 """Module name for the loaded file. Under its own name, ``node.py`` would hide the package node."""
@@ -47,10 +43,6 @@ type Prepare = Callable[[str, list[type]], None]
 """A function of the file's text and all its classes, which may change or refuse the classes."""
 type SourceCheck = Callable[[ast.Module], str]
 """A function that returns "line N: problem" for a file that must not run, or else ``""``."""
-
-
-class BadClass(Exception):
-    """A file or class that cannot be used. The message gives the file and line."""
 
 
 def load(

@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from node.config import BadConfiguration, Config
-from node.custom_roles import BadClass, load_guarded
+from node.runtime.bad_class import BadClass
 from paxos.protocol import ROLES, Roles
 from paxos.storage import STORAGE_OPS, StorageOps
 
@@ -75,6 +75,8 @@ def _load_classes(config: Config) -> NodeImplementation:
             "PAXOS_UNSAFE_CLASSES requires PAXOS_UNSAFE_VARIANT: "
             "set it to the name that the log should use for these classes"
         )
+    from node.custom_roles import load_guarded  # noqa: PLC0415 - other nodes start sooner
+
     # Keep the classes' print() output out of the log, which is written directly to descriptor 1.
     sys.stdout = sys.stderr
     path = Path(config.unsafe_classes)

@@ -8,8 +8,8 @@ import traceback
 from collections.abc import Coroutine
 from typing import Any, NoReturn
 
-from node.custom_roles import BadClass
 from node.log import Log, LogBroken
+from node.runtime.bad_class import BadClass
 from node.runtime.exit_codes import EXIT_BUG, EXIT_DISK_FAILED
 from paxos.events.class_errors import REASON_PREFIX
 from paxos.storage import StorageError

@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from node import custom_roles
+from node.runtime.bad_class import BadClass
 from orchestrator.harness.variants import implementation_of
 from orchestrator.utils.classes_file import ClassesFile
 from orchestrator.utils.errors import LabError
@@ -101,7 +102,7 @@ class LoadedClasses:
             yield
         except KeyboardInterrupt, OSError, LabError:
             raise
-        except custom_roles.BadClass as error:
+        except BadClass as error:
             if isinstance(error.__cause__, KeyboardInterrupt):
                 raise error.__cause__ from None
             raise self._error(error) from error
@@ -109,7 +110,7 @@ class LoadedClasses:
             located = custom_roles.raised(self._path, error, subject, self._path.name)
             raise self._error(located) from error
 
-    def _error(self, error: custom_roles.BadClass) -> ClassesError:
+    def _error(self, error: BadClass) -> ClassesError:
         text = str(error)
         if printed := self._output.text.rstrip():
             text += f"\nThe last call printed:\n{textwrap.indent(printed, '  | ')}"

@@ -19,7 +19,7 @@ from paxos.grading.exercises.statements import (
     without_syntax_errors,
 )
 from paxos.grading.versions import VersionFailures
-from paxos.user_classes.source import empty_module, take_future_flags
+from paxos.user_classes.module import empty_module, take_future_flags
 
 Failure = tuple[Sequence[int], str]
 """The lines of a traceback in the file, the outermost first, and what went wrong."""

@@ -44,7 +44,8 @@ from paxos.grading.versions import version_advice
 from paxos.sandbox.user_code.checks import Check
 from paxos.sandbox.user_code.grade import Graded, SeveralClasses, check_answer
 from paxos.text import EncodingError
-from paxos.user_classes.source import cache_lines, decoded, rename_advice
+from paxos.user_classes.module import cache_lines
+from paxos.user_classes.source import decoded, rename_advice
 
 _FATAL_LIMIT_COUNT: Final = 5
 """How many statements outside the answers may end the process, or use up its time."""

@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from node import custom_roles
-from node.custom_roles import BadClass
+from node.runtime.bad_class import BadClass
 from orchestrator.trial.classes.user_errors import located
 from orchestrator.utils.classes_file import ClassesFile
 from paxos import protocol

@@ -4,7 +4,7 @@ import inspect
 from pathlib import Path
 
 from node import custom_roles
-from node.custom_roles import BadClass
+from node.runtime.bad_class import BadClass
 from orchestrator.trial.output import last_lines
 from orchestrator.trial.report import Outcome, PartResult
 from orchestrator.utils.manual import with_manual_paths

@@ -14,7 +14,7 @@ from functools import cache, partial
 from pathlib import Path
 from typing import Any, Final
 
-from node.custom_roles import BadClass
+from node.runtime.bad_class import BadClass
 from orchestrator.trial.classes import launcher
 from orchestrator.trial.classes.answers import AnswerGuard
 from orchestrator.trial.classes.checks import ClassChecks

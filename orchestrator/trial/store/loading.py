@@ -18,7 +18,8 @@ from typing import Any, Final, NoReturn, override
 from unittest import mock
 
 from paxos.text import EncodingError
-from paxos.user_classes.source import cache_lines, decoded, empty_module
+from paxos.user_classes.module import cache_lines, empty_module
+from paxos.user_classes.source import decoded
 
 Modules = dict[str, ModuleType]
 _PLUMBING: Final = ("IO", "Disk", "encode")

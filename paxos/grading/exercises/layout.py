@@ -12,7 +12,7 @@ from typing import Final
 
 from paxos.grading.exercises.statements import without_syntax_errors
 from paxos.grading.exercises.texts import EXERCISES, Exercise
-from paxos.user_classes.source import take_future_flags
+from paxos.user_classes.module import take_future_flags
 
 _EXERCISE_NAMES: Final = frozenset(exercise.name for exercise in EXERCISES)
 

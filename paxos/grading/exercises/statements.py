@@ -13,7 +13,7 @@ from itertools import takewhile
 from typing import Final
 
 from paxos.grading.exercises.texts import EXERCISES
-from paxos.user_classes.source import take_future_flags
+from paxos.user_classes.module import take_future_flags
 
 SKIPPED_LIMIT_COUNT: Final = 200
 _EXTENSION_LIMIT_COUNT: Final = 500

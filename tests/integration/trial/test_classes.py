@@ -13,6 +13,7 @@ from xml.etree import ElementTree as ET
 import pytest
 
 from node import custom_roles
+from node.runtime.bad_class import BadClass
 from orchestrator.trial.classes.checks import _ON_PROCESSES, ClassChecks
 from orchestrator.trial.classes.purity import Guard
 from orchestrator.trial.classes.shared_checks import check_rules
@@ -356,7 +357,7 @@ UNUSABLE = {
 
 @pytest.mark.parametrize("sentence", UNUSABLE)
 def test_invalid_class_is_reported_with_its_source_line(checks_of, sentence):
-    with pytest.raises(custom_roles.BadClass, match=sentence) as raised:
+    with pytest.raises(BadClass, match=sentence) as raised:
         checks_of(UNUSABLE[sentence]).explore()
     assert "mine.py" in str(raised.value)
 

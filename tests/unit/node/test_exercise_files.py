@@ -5,6 +5,8 @@ import sys
 import pytest
 
 from node import custom_roles
+from node.runtime.bad_class import BadClass
+from orchestrator.cli.classes_option import read_classes
 from orchestrator.trial.classes.answers import AnswerGuard
 from orchestrator.utils.classes_file import ClassesFile, read_snapshot
 from orchestrator.utils.errors import LabError
@@ -106,7 +108,7 @@ def test_legacy_text_outside_comments_is_an_error_that_names_the_encoding(path, 
     path.write_bytes(f"{code}\n{RIGHT}".encode("cp1251"))
     assert is_exercise_file(path)
     expected = rf"my_paxos\.py, line {len(code.splitlines())}: not valid UTF-8"
-    with pytest.raises(custom_roles.BadClass, match=expected):
+    with pytest.raises(BadClass, match=expected):
         custom_roles.load(path)
     with pytest.raises(LabError, match=expected):
         read_snapshot(path)
@@ -114,14 +116,23 @@ def test_legacy_text_outside_comments_is_an_error_that_names_the_encoding(path, 
 
 def test_error_names_a_file_to_which_an_editor_added_txt(path):
     path.with_suffix(".py.txt").write_text(RIGHT)
-    with pytest.raises(custom_roles.BadClass, match=r"saved as my_paxos\.py\.txt"):
+    with pytest.raises(BadClass, match=r"saved as my_paxos\.py\.txt"):
         custom_roles.load(path)
 
 
 def test_call_of_an_answer_outside_a_method_is_explained(path):
-    with pytest.raises(custom_roles.BadClass, match=r"as self\.pick_value"):
+    with pytest.raises(BadClass, match=r"as self\.pick_value"):
         missing_in(path, RIGHT + "assert pick_value([], 'apple') == 'apple'\n")
 
 
 def test_errors_name_the_method_of_each_exercise():
     assert {exercise.name for exercise in EXERCISES} == NAMED_METHODS
+
+
+def test_try_and_the_classes_option_refuse_a_name_of_the_supplied_code(path):
+    path.write_text(RIGHT + "replace = None\n")
+    expected = rf"my_paxos\.py, line {len(RIGHT.splitlines()) + 1}: the name 'replace'"
+    with pytest.raises(BadClass, match=expected):
+        AnswerGuard(path).load()
+    with pytest.raises(LabError, match=expected):
+        read_classes(str(path))

@@ -1,4 +1,4 @@
-"""Every start of containers waits for a disk command, so those commands must load quickly."""
+"""A node and its disk commands import only what they use, because every start waits for them."""
 
 import subprocess
 import sys
@@ -24,3 +24,14 @@ def test_formatting_disks_does_not_load_the_libraries_of_a_server(tmp_path):
     code, *modules = done.stdout.splitlines()[-1].split()
     assert code == "0"
     assert {"asyncio", "grpc", "structlog"}.isdisjoint(modules)
+
+
+def test_server_does_not_import_the_loader_of_classes():
+    done = subprocess.run(
+        [sys.executable, "-c", "import sys, node.serve; print(*sys.modules)"],
+        capture_output=True,
+        text=True,
+        timeout=60,
+        check=True,
+    )
+    assert {"node.custom_roles", "paxos.user_classes"}.isdisjoint(done.stdout.split())

@@ -6,6 +6,7 @@ import sys
 import pytest
 
 from node import custom_roles
+from node.runtime.bad_class import BadClass
 from paxos import Accept, Ballot, Prepare, Proposal
 from paxos.grading.exercises.clashes import clash_problem
 from paxos.sandbox import SandboxError, api
@@ -113,7 +114,7 @@ def test_a_name_of_ours_is_refused_in_the_editor_and_in_the_file(name, definitio
         picked(source)
     text = file_text({"pick_value": source})
     line = text.partition("# Mine.")[0].count("\n") + 2
-    with pytest.raises(custom_roles.BadClass, match=f"line {line}: the name '{name}'"):
+    with pytest.raises(BadClass, match=f"line {line}: the name '{name}'"):
         load(text)
 
 
@@ -124,7 +125,7 @@ def test_a_name_of_ours_is_refused_in_a_repair(name):
 
 
 def test_a_class_variable_that_hides_a_field_is_refused(load):
-    with pytest.raises(custom_roles.BadClass, match="the name 'highest'"):
+    with pytest.raises(BadClass, match="the name 'highest'"):
         load(file_text({}).replace(HEAD, f"highest = None\n    {HEAD}"))
 
 

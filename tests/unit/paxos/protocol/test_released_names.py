@@ -7,6 +7,7 @@ import dataclasses
 import pytest
 
 from node import custom_roles
+from node.runtime.bad_class import BadClass
 from paxos.protocol import Config, PendingRequest, Proposer, ProposeRequested, Settings
 from paxos.protocol.non_voting import Relay
 
@@ -73,5 +74,5 @@ def test_class_pattern_matches_wishes():
 def test_proposer_that_overrides_nothing_is_still_rejected(tmp_path):
     path = tmp_path / "roles.py"
     path.write_text("from paxos import Proposer\nclass Mine(Proposer): pass\n", encoding="utf-8")
-    with pytest.raises(custom_roles.BadClass, match="overrides nothing"):
+    with pytest.raises(BadClass, match="overrides nothing"):
         custom_roles.load(path)
