@@ -97,7 +97,7 @@ web: setup ## Web UI (PORT= WORLD= NODES= PROTOCOL= DISK_FAULTS=1)
 
 .PHONY: pyodide
 pyodide: setup ## Download Pyodide for the web sandbox (needs npm)
-	@$(PY) -m orchestrator.web.assets.pyodide
+	@$(PY) -m orchestrator.course.assets.pyodide
 
 # If the locked versions are installed, this needs no network.
 install_zensical := PIP_USER=0 $(PY) -m pip install --quiet --disable-pip-version-check --retries 1 \
@@ -106,7 +106,7 @@ install_zensical := PIP_USER=0 $(PY) -m pip install --quiet --disable-pip-versio
 .PHONY: site
 site: setup ## Export the web UI and the manual (OUT=site RUNS=)
 	@$(install_zensical) || true
-	@$(PY) -m orchestrator.web.assets.pyodide --no-summary || true
+	@$(PY) -m orchestrator.course.assets.pyodide --no-summary || true
 	@$(LAB) site $(if $(OUT),--out '$(OUT)') $(foreach run,$(RUNS),--run '$(run)')$(if $(site_run),$(call if_given,RUN, --run '$(site_run)'))
 
 .PHONY: check
@@ -198,7 +198,7 @@ mutants: $(mutmut)/ready ## Check Multi-Paxos mutants (SEED= COUNT= JOBS= ONLY=)
 # because the tests start hundreds of interpreters, and each would recompile everything.
 paced := env -u PYTHONDONTWRITEBYTECODE $(PY) -m pytest --numprocesses=auto --pace
 quick_folders := $(addprefix tests/unit/paxos/,protocol multi_protocol multi storage checker simulator)
-update_pyodide := [ ! -d web/pyodide/node_modules/pyodide ] || $(PY) -m orchestrator.web.assets.pyodide || true
+update_pyodide := [ ! -d web/pyodide/node_modules/pyodide ] || $(PY) -m orchestrator.course.assets.pyodide || true
 # tests/support/schedule/selection.py defines the groups of test files. Tests that PYTEST_ARGS selects
 # by path, -k or -m run whatever their group.
 named := $(filter tests% ./tests% -k% -m%,$(PYTEST_ARGS))$(findstring /tests/,$(PYTEST_ARGS))
@@ -300,7 +300,7 @@ schema: setup ## Regenerate the scenario schema and its reference page
 
 .PHONY: web-texts
 web-texts: setup-dev ## Copy the glossary, rules and questions to the web UI
-	@$(PY) -m orchestrator.web.assets.docs
+	@$(PY) -m orchestrator.course.assets.docs
 
 .PHONY: cli-docs
 cli-docs: setup ## Regenerate docs/reference/cli.md from the help texts

@@ -62,7 +62,7 @@ def _import_command(name: str) -> click.Command:  # noqa: PLR0912 - one case for
         case "new":
             from orchestrator.cli.commands.new import new_command as command
         case "pyodide":
-            from orchestrator.web.assets.pyodide import pyodide_command as command
+            from orchestrator.course.assets.pyodide import pyodide_command as command
         case "whatif":
             from orchestrator.cli.commands.whatif import whatif_command as command
         case "reach":

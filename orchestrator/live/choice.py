@@ -1,6 +1,6 @@
 """The protocol and the broken variant that a request to start a live run may choose."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 
 from orchestrator.admin.spec_wording import describe_options
@@ -18,8 +18,11 @@ class Choice(NamedTuple):
     variant: str = ""
 
 
-def read_choice(data: Mapping[str, Any]) -> Choice | None:
+def read_choice(data: Mapping[str, Any], variant_names: Sequence[str]) -> Choice | None:
     """Parse the body of ``POST /live/begin``. Return ``None`` if it chooses nothing.
+
+    Args:
+        variant_names: the broken variants of Multi-Paxos that may be chosen.
 
     Raises:
         Refusal: there is no such protocol or variant.
@@ -34,10 +37,9 @@ def read_choice(data: Mapping[str, Any]) -> Choice | None:
         raise Refusal(400, f"Unknown protocol {protocol!r:.60}; use {' or '.join(PROTOCOL_NAMES)}.")
     if variant is None:
         return Choice(protocol)
-    from paxos.variants.multi import VARIANTS  # noqa: PLC0415 - slow to load
-
-    if not isinstance(variant, str) or variant not in VARIANTS:
-        raise Refusal(400, f"Unknown variant {variant!r:.60}; use one of {', '.join(VARIANTS)}.")
+    if not isinstance(variant, str) or variant not in variant_names:
+        names = ", ".join(variant_names)
+        raise Refusal(400, f"Unknown variant {variant!r:.60}; use one of {names}.")
     return Choice(protocol, variant)
 
 

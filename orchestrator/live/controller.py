@@ -12,7 +12,7 @@ import queue
 import sys
 import time
 import traceback
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import Future
 from contextlib import nullcontext, suppress
 from dataclasses import dataclass, field
@@ -97,10 +97,14 @@ class LiveController:
 
     Args:
         begin: starts a live run, or raises ``LabError`` if the cluster is not usable.
+        variant_names: the variants that a request to start a run may choose.
     """
 
-    def __init__(self, begin: Callable[[Bells, Choice | None], ActiveRun]) -> None:
+    def __init__(
+        self, begin: Callable[[Bells, Choice | None], ActiveRun], variant_names: Sequence[str] = ()
+    ) -> None:
         self._begin_run = begin
+        self._variant_names = variant_names
         self._jobs: queue.Queue[_Job | None] = queue.Queue(_MAX_QUEUED_JOBS)
         self._active: ActiveRun | None = None
         self._state: dict[str, Any] = {}
@@ -143,7 +147,7 @@ class LiveController:
             Refusal: the queue is full, or the server is shutting down.
         """
         do = {
-            "begin": lambda: self._begin(read_choice(data)),
+            "begin": lambda: self._begin(data),
             "commands": lambda: self.command(data),
             "end": lambda: self._end(stop_nodes=data.get("stop_nodes") is True),
         }
@@ -268,11 +272,12 @@ class LiveController:
         else:
             job.answer.set_result(answer)
 
-    def _begin(self, choice: Choice | None) -> dict[str, Any]:
+    def _begin(self, data: Mapping[str, Any]) -> dict[str, Any]:
         if self._active is not None:
             raise Refusal(
                 409, f"The live run {self._active.live.run} is already active: attach to it."
             )
+        choice = read_choice(data, self._variant_names)
         self._set_phase("beginning")
         try:
             self._active = self._begin_run(self.bells, choice)

@@ -9,7 +9,7 @@ import contextlib
 import os
 import shlex
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from functools import cache, partial
 from pathlib import Path
@@ -65,6 +65,7 @@ class Daemon:
         owner_pid: the process with which the daemon exits, or 0.
         is_of_web_ui: whether the web UI starts the nodes. Then the daemon waits for the next run
             when one has ended. Any other daemon exits.
+        variant_names: the variants that the web UI may choose for those nodes.
     """
 
     _run: LiveRun
@@ -72,12 +73,18 @@ class Daemon:
     _discovery_file: Path
 
     def __init__(
-        self, paths: LabPaths, spec: ClusterSpec, *, owner_pid: int = 0, is_of_web_ui: bool = False
+        self,
+        paths: LabPaths,
+        spec: ClusterSpec,
+        *,
+        owner_pid: int = 0,
+        is_of_web_ui: bool = False,
+        variant_names: Sequence[str] = (),
     ) -> None:
         self.paths = paths
         self.spec = spec
         self._is_of_web_ui = is_of_web_ui
-        self.controller = LiveController(self._begin)
+        self.controller = LiveController(self._begin, variant_names)
         self.address = (0, "")
         """The server's port and token."""
         self._discovery_stack = contextlib.ExitStack()

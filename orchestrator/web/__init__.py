@@ -6,13 +6,12 @@ In reading order:
 ``security``     which requests are allowed, and the headers of every response;
 ``files``        static files, the list of runs, and the files of a run;
 ``derived``      ``why.json``, which is computed from a run's log on demand;
-``generated``    stories, variants and the sandbox's files, built by ``assets``;
-``sandbox``      the sandbox on the server, for a machine without Pyodide;
+``user_source``  the removal of a user's classes from what is sent without the token;
 ``live``         the proxy to the daemon of a live run (``orchestrator.live``), and its answers;
 ``serve``        the server process: HTTP on a thread, and Ctrl-C on the main thread;
-``daemon``       the same server in the background, which holds the live run of a cluster;
-``static_site``  the web UI as a directory that any web server can publish;
-``manual``       the manual that is published with it.
+``daemon``       the same server in the background, which holds the live run of a cluster.
+
+The stories and the sandbox are in ``orchestrator.course``. The command ``web`` passes their routes in.
 """
 
 from orchestrator.web.app import create_app

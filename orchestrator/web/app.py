@@ -1,7 +1,6 @@
 """The Starlette application: its routes and their middleware.
 
-A story is a simulator run of a shipped scenario, for playback. A live run is a run on real nodes
-that takes its commands from the user.
+A live run is a run on real nodes that takes its commands from the user.
 """
 
 import asyncio
@@ -9,7 +8,7 @@ import json
 import secrets
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from pathlib import Path
-from typing import Any, Final
+from typing import Any, Final, Protocol
 
 from starlette.applications import Starlette
 from starlette.middleware import Middleware
@@ -29,10 +28,8 @@ from orchestrator.utils.permissions import read_problem
 from orchestrator.web import files, security
 from orchestrator.web.derived import NAME as WHY
 from orchestrator.web.derived import CannotMake, Derived
-from orchestrator.web.generated import GeneratedContent
 from orchestrator.web.live.scenarios import ScenarioRoutes
-from orchestrator.web.sandbox import ServerSandbox
-from orchestrator.web.solutions import json_without_source
+from orchestrator.web.user_source import json_without_source
 from paxos.events.event_format import CATALOGUE
 from paxos.scenario.multi.protocols import page_verbs
 
@@ -43,6 +40,22 @@ _LIVE_POSTS: Final = (
     *("/live/begin", "/live/commands", "/live/end", "/live/disk"),
     *("/terminal/order", "/terminal/look", "/terminal/let-go"),
 )
+
+
+class ExtraRoutes(Protocol):
+    """Routes that a command adds to the server, such as the course's stories and sandbox."""
+
+    def routes(self) -> list[Route]:
+        """Return the routes."""
+
+    def open(self) -> None:
+        """Start what the routes need. Called before the server's event loop runs."""
+
+    def warm(self) -> None:
+        """Start slow work in the background. Called after the URL has been printed."""
+
+    def close(self) -> None:
+        """Stop what the routes have started. Called on the event loop, at shutdown."""
 
 
 async def without_cluster(request: Request, _data: Mapping[str, Any] | None) -> Response:
@@ -60,21 +73,22 @@ def create_app(
     live: LiveHandler = without_cluster,
     token: str = "",
     host_names: Sequence[str] = (),
+    *,
+    extras: Sequence[ExtraRoutes] = (),
 ) -> Starlette:
-    """Create the application, which serves the web UI, runs, stories and the live run.
+    """Create the application, which serves the web UI, recorded runs and the live run.
 
     Args:
         logs: the directory that contains the run directories. It need not exist yet.
         live: in the web UI's server it forwards to a daemon, and in a daemon it answers.
         token: the token that every command must carry. If empty, a random one is generated.
         host_names: host names to accept in addition to the loopback names.
+        extras: further routes. A daemon has none.
 
     Raises:
         PageError: the web UI's files are missing.
     """
     token = token or secrets.token_urlsafe()
-    content = GeneratedContent()
-    sandbox = ServerSandbox(host_names)
     # Set at shutdown, so that the event streams end.
     stopping = asyncio.Event()
     app = Starlette(
@@ -82,8 +96,7 @@ def create_app(
             *_live_routes(live, token, host_names),
             *ScenarioRoutes(announcements_folder(LabPaths(logs.parent)), stopping, token).routes(),
             *_run_routes(logs, token),
-            *content.routes(),
-            sandbox.route(),
+            *(route for extra in extras for route in extra.routes()),
             *_page_routes(),
         ],
         middleware=[
@@ -102,8 +115,7 @@ def create_app(
         exception_handlers={Exception: security.internal_error},
     )
     app.state.stopping = stopping
-    app.state.made = content
-    app.state.sandbox = sandbox
+    app.state.extras = extras
     return app
 
 

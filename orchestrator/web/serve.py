@@ -13,7 +13,7 @@ import uvicorn
 from starlette.applications import Starlette
 
 from orchestrator.utils.signals import interruptible_once, undisturbed
-from orchestrator.web.app import LiveHandler, create_app, without_cluster
+from orchestrator.web.app import ExtraRoutes, LiveHandler, create_app, without_cluster
 from orchestrator.web.files import PageError
 
 _END_LIMIT_S: Final = 10.0
@@ -33,6 +33,7 @@ def serve(
     on_ready: Callable[[str], None] = _print_url,
     host_names: Sequence[str] = (),
     *,
+    extras: Sequence[ExtraRoutes] = (),
     on_stop: Callable[[], None] = lambda: None,
     _published: tuple[str, int] | None = None,
 ) -> None:
@@ -51,19 +52,21 @@ def serve(
         PageError: the port is unavailable, or the web UI's files are missing.
     """
     token = secrets.token_urlsafe(_TOKEN_BYTES)
-    app = create_app(logs, live, token, host_names)
+    app = create_app(logs, live, token, host_names, extras=extras)
 
     def wait_for_ctrl_c() -> None:
         # The socket is already listening, so the URL can be printed.
         on_ready(f"{address}#token={token}")
-        app.state.made.warm()
+        for extra in extras:
+            extra.warm()
         while True:
             # Python handles a signal that reached another thread only when this one wakes.
             time.sleep(_WAKE_EVERY_S)
 
     listen = listening(port) if _published is None else _listening(port, *_published)
     with listen as (listener, address):
-        app.state.sandbox.warm()
+        for extra in extras:
+            extra.open()
         serve_during(app, listener, wait_for_ctrl_c, on_stop)
 
 
@@ -125,12 +128,12 @@ class Server(uvicorn.Server):
     """A uvicorn server that closes the event streams before it waits for its connections."""
 
     async def shutdown(self, sockets: list[socket.socket] | None = None) -> None:
-        """End every event stream and sandbox process, then shut down."""
+        """End every event stream, close the extra routes, then shut down."""
         app = self.config.app
         assert isinstance(app, Starlette), "config.app must be the Starlette application"
         app.state.stopping.set()
-        if sandbox := getattr(app.state, "sandbox", None):
-            sandbox.close()
+        for extra in app.state.extras:
+            extra.close()
         await super().shutdown(sockets)
 
 

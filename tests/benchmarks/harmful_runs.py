@@ -18,8 +18,8 @@ import sys
 import time
 from itertools import islice
 
+from orchestrator.course.assets.core_archive import scenario_data
 from orchestrator.utils.paths import PROJECT
-from orchestrator.web.assets.core_archive import scenario_data
 from paxos.grading.exercises.texts import EXERCISES
 from paxos.grading.rule_check import clauses
 from paxos.sandbox import SandboxError

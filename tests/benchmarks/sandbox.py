@@ -9,8 +9,8 @@ from typing import Any
 
 from playwright.sync_api import Browser, sync_playwright
 
-from orchestrator.web.assets.core_archive import core_zip, scenario_data
-from orchestrator.web.assets.pyodide import sandbox_json
+from orchestrator.course.assets.core_archive import core_zip, scenario_data
+from orchestrator.course.assets.pyodide import sandbox_json
 from paxos.sandbox import run_to_bytes
 from tests.support.machine import browser_path
 from tests.support.web.server import serving

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from ruamel.yaml import YAML
 
-from orchestrator.web.assets.stories import list_stories
+from orchestrator.course.assets.stories import list_stories
 from paxos.events.__main__ import reference
 from paxos.events.event_format import CATALOGUE
 from tests.support.paths import ROOT

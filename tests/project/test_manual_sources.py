@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from orchestrator.web.manual import sources
+from orchestrator.course.manual import sources
 
 
 def test_navigation_has_every_page_once(root):

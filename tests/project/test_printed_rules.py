@@ -2,7 +2,7 @@
 
 import pytest
 
-from orchestrator.web.assets.docs import generated_files, table_rows
+from orchestrator.course.assets.docs import generated_files, table_rows
 from paxos.variants import VARIANTS
 from paxos.variants.clauses import CLAUSES, RULES
 from paxos.variants.multi import VARIANTS as MULTI_VARIANTS

@@ -15,7 +15,7 @@ from itertools import chain
 import pytest
 
 from node.state.formatting import read_directory
-from orchestrator.web.assets.stories import story_files
+from orchestrator.course.assets.stories import story_files
 from paxos.check import check_and_replay_path
 from paxos.events import encode
 from paxos.events.multi.slots import parse_slot

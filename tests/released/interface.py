@@ -43,11 +43,12 @@ from orchestrator.backends.docker.images.builder import IMAGE_OF_TARGET
 from orchestrator.backends.docker.images.fallback_base import BASE_IMAGE
 from orchestrator.backends.topology import NODE_COUNTS, Layout
 from orchestrator.cli.main import app
+from orchestrator.course.assets.stories import list_stories
+from orchestrator.course.routes import CourseRoutes
 from orchestrator.scenarios.catalog import print_scenarios
 from orchestrator.utils.paths import PROJECT
 from orchestrator.verification.explore import MESSAGES
 from orchestrator.web import create_app
-from orchestrator.web.assets.stories import list_stories
 from orchestrator.web.derived import NAME as WHY
 from orchestrator.web.files import page_files
 from orchestrator.web.security import TOKEN_HEADER
@@ -253,7 +254,7 @@ def _containers() -> Found:
 
 
 def _server() -> Found:
-    for route in create_app(Path("no-runs")).routes:
+    for route in create_app(Path("no-runs"), extras=[CourseRoutes()]).routes:
         # The names of path parameters do not matter to a client.
         path = re.sub(r"\{\w+(:path)?\}", lambda part: "**" if part[1] else "*", route.path)  # type: ignore[attr-defined]
         for method in route.methods - {"HEAD"}:  # type: ignore[attr-defined]

@@ -12,13 +12,13 @@ from itertools import zip_longest
 from pathlib import Path
 from typing import Any, Final
 
+from orchestrator.course.assets.core_archive import scenario_data
+from orchestrator.course.assets.stories import SEED, _count, _names, _varied
 from orchestrator.harness.simulation import play_sim
 from orchestrator.harness.variants import implementation_of
 from orchestrator.results.writer import collect
 from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.paths import LabPaths
-from orchestrator.web.assets.core_archive import scenario_data
-from orchestrator.web.assets.stories import SEED, _count, _names, _varied
 from paxos.events import Event
 from paxos.sandbox import run_to_bytes
 from paxos.scenario import parse

@@ -10,8 +10,8 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any, Final
 
-from orchestrator.web.assets.core_archive import scenario_data
-from orchestrator.web.assets.stories import SEED
+from orchestrator.course.assets.core_archive import scenario_data
+from orchestrator.course.assets.stories import SEED
 from paxos.events import Event
 from paxos.sandbox import run
 from tests.released.played import events_of, play_scenario

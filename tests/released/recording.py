@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from node.state.formatting import read_directory
-from orchestrator.web.assets.core_archive import scenario_data
+from orchestrator.course.assets.core_archive import scenario_data
 from paxos import sandbox
 from tests.released.lab_home import install_runs, lab, live_cluster
 from tests.support.web.nodejs import ask_node

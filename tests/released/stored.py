@@ -5,7 +5,7 @@ When a format gains a feature, use the feature here, so that the next release re
 
 from typing import Any, Final
 
-from orchestrator.web.assets.core_archive import scenario_data
+from orchestrator.course.assets.core_archive import scenario_data
 from paxos.events import event_id_of
 from paxos.sandbox.api import reach
 from tests.support.core.sandbox_recipes import APPLE, MANY, PEAR, events_of, fork, played, recipe

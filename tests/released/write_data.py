@@ -26,10 +26,10 @@ from pathlib import Path
 from typing import Any, Final
 
 from node.state.formatting import read_directory
+from orchestrator.course.assets.stories import SEED
 from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.paths import PROJECT
 from orchestrator.verification.explore import write_scenario
-from orchestrator.web.assets.stories import SEED
 from paxos.check import check_and_replay_path
 from paxos.events import Event, encode, event_id_of
 from paxos.grading.exercises.file import assembled

@@ -8,10 +8,10 @@ from importlib.metadata import version
 from pathlib import Path
 from typing import Any, Final
 
+from orchestrator.course.assets.core_archive import scenario_data
+from orchestrator.course.assets.stories import SEED, story_files
 from orchestrator.utils.paths import PROJECT
 from orchestrator.verification.explore import write_scenario
-from orchestrator.web.assets.core_archive import scenario_data
-from orchestrator.web.assets.stories import SEED, story_files
 from paxos.events import Event, encode, event_id_of
 from paxos.events.multi.slots import slot_name
 from paxos.sandbox import run

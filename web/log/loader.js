@@ -2,7 +2,7 @@
 // machine's network interfaces change, which happens while containers start.
 //
 // A published site has its files in folders that are named by their content, and its HTML names those folders. So a
-// page gets the files of its own version, or none. See orchestrator/web/static_site.py.
+// page gets the files of its own version, or none. See orchestrator/course/static_site.py.
 
 import { LogError } from "./files.js";
 import { keptToken } from "../utils/link.js";

@@ -1,4 +1,4 @@
-# Zensical's settings. orchestrator/web/manual adds the navigation, from docs/index.md.
+# Zensical's settings. orchestrator/course/manual adds the navigation, from docs/index.md.
 site_name: Paxos Lab manual
 # A page stays in its source's folder, so that the relative URLs in <picture> stay valid.
 use_directory_urls: false

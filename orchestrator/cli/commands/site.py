@@ -1,4 +1,4 @@
-"""The ``site`` command, implemented in :mod:`orchestrator.web.static_site`."""
+"""The ``site`` command, implemented in :mod:`orchestrator.course.static_site`."""
 
 from pathlib import Path
 from typing import Final
@@ -22,9 +22,9 @@ _MAX_LISTED: Final = 10
 def site_command(out: Path, runs: tuple[str, ...]) -> None:
     """Export the web UI as a static site."""
     with Loading():
+        from orchestrator.course.site_files.replacement import users_entries  # noqa: PLC0415
+        from orchestrator.course.static_site import make_site  # noqa: PLC0415
         from orchestrator.utils.paths import LabPaths  # noqa: PLC0415 - fast --help
-        from orchestrator.web.site_files.replacement import users_entries  # noqa: PLC0415
-        from orchestrator.web.static_site import make_site  # noqa: PLC0415
 
     made = make_site(out, LabPaths.from_environment().logs, runs, with_manual=True)
     click.echo(f"{made.folder}: {made.file_count} files, {made.byte_count / 1e6:.1f} MB.")

@@ -1,4 +1,7 @@
-"""The implementation of the ``web`` command: start the server and print its status."""
+"""The implementation of the ``web`` command: start the server and print its status.
+
+This module passes the course's routes and the names of the variants to the server.
+"""
 
 import contextlib
 from collections.abc import Sequence
@@ -7,6 +10,9 @@ from typing import Final
 import click
 
 from orchestrator.admin.clients.http_client import LiveClient
+from orchestrator.course.assets.background_download import ANNOUNCEMENT, BackgroundDownload
+from orchestrator.course.generated import sandbox_state
+from orchestrator.course.routes import CourseRoutes
 from orchestrator.live.offer import WantedCluster
 from orchestrator.results.staging import clear_leftovers
 from orchestrator.utils.command_hints import typed
@@ -15,13 +21,12 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.permissions import read_problem
 from orchestrator.utils.wrapping import text_width, wrapped
-from orchestrator.web.assets.background_download import ANNOUNCEMENT, BackgroundDownload
 from orchestrator.web.files import list_runs
-from orchestrator.web.generated import sandbox_state
 from orchestrator.web.live.proxy import Relay
 from orchestrator.web.security import host_name
 from orchestrator.web.serve import serve
 from paxos.protocols import SINGLE
+from paxos.variants.multi import VARIANTS
 
 _INDENT: Final = 9
 
@@ -61,7 +66,7 @@ def run_web(
         protocol=protocol or SINGLE.name,
         is_strict=protocol is not None,
     )
-    relay = Relay(paths, wanted)
+    relay = Relay(paths, wanted, tuple(VARIANTS))
 
     def print_status(address: str) -> None:
         # Print the URL first, unwrapped and on its own line, because users copy it.
@@ -88,6 +93,7 @@ def run_web(
             relay.answer,
             print_status,
             names,
+            extras=[CourseRoutes(names)],
             on_stop=relay.let_go,
             _published=published,
         )

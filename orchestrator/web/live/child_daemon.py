@@ -17,6 +17,7 @@ import socket
 import subprocess
 import sys
 import threading
+from collections.abc import Sequence
 from typing import Any, Final
 
 from orchestrator.admin.clients.http_client import LiveClient
@@ -42,16 +43,19 @@ class _ChildClient(LiveClient):
 class ChildDaemon:
     """The server's handle to the daemon. Creating it starts the process, without waiting for it.
 
+    Args:
+        variant_names: the variants that a request to start a run may choose.
+
     Attributes:
         is_used: whether the daemon has been asked to start a run.
     """
 
-    def __init__(self, paths: LabPaths, spec: ClusterSpec) -> None:
+    def __init__(self, paths: LabPaths, spec: ClusterSpec, variant_names: Sequence[str]) -> None:
         self._paths = paths
         self.is_used = False
         token = secrets.token_urlsafe()
         with listening(0) as (listener, _):
-            arguments = json.dumps(spec_record(spec)), str(listener.fileno())
+            arguments = json.dumps(spec_record(spec)), str(listener.fileno()), *variant_names
             self._process = subprocess.Popen(
                 interpreter.command(__name__, *arguments),
                 stdin=subprocess.PIPE,
@@ -131,15 +135,16 @@ def main() -> None:
     from orchestrator.live.terminal_api import Daemon  # noqa: PLC0415
     from orchestrator.web.daemon_server import prepare_process, serve_runs  # noqa: PLC0415
 
-    spec, _ = read_spec(json.loads(sys.argv[1]))
+    record, listener_fd, *variant_names = sys.argv[1:]
+    spec, _ = read_spec(json.loads(record))
     token = sys.stdin.readline().strip()
     paths, output = prepare_process()
     # Load it now, while the user has not yet asked for a run.
     importlib.import_module("orchestrator.live.run")
-    daemon = Daemon(paths, spec, is_of_web_ui=True)
+    daemon = Daemon(paths, spec, is_of_web_ui=True, variant_names=variant_names)
     watcher = threading.Thread(target=_interrupt_when_input_closes, daemon=True)
     try:
-        with socket.socket(fileno=int(sys.argv[2])) as listener:
+        with socket.socket(fileno=int(listener_fd)) as listener:
             serve_runs(daemon, listener, token, watcher.start)
         ended = daemon.controller.live.ended if daemon.controller.live else None
     except LabError as error:

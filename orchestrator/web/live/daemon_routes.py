@@ -10,9 +10,9 @@ from starlette.responses import JSONResponse, Response
 
 from orchestrator.live.controller import MAX_EVENT_STREAMS, LiveController
 from orchestrator.live.refusal import Refusal
-from orchestrator.web.generated import on_thread
 from orchestrator.web.live.sse import EventStream
 from orchestrator.web.security import json_reply
+from orchestrator.web.threads import on_thread
 
 _MAX_CURSOR_DIGITS: Final = 15
 

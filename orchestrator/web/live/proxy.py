@@ -8,7 +8,7 @@ import contextlib
 import os
 import threading
 import time
-from collections.abc import AsyncIterator, Mapping
+from collections.abc import AsyncIterator, Mapping, Sequence
 from typing import Any, Final
 from urllib.parse import urlencode
 
@@ -19,7 +19,7 @@ from starlette.responses import JSONResponse, Response, StreamingResponse
 from orchestrator.admin.clients.http_client import LiveClient
 from orchestrator.admin.live_client import cluster_daemons, ensure_daemon
 from orchestrator.admin.live_session import as_seen_here
-from orchestrator.live.choice import check_containers_run, read_choice
+from orchestrator.live.choice import Choice, check_containers_run, read_choice
 from orchestrator.live.controller import NO_RUN
 from orchestrator.live.offer import Offer, WantedCluster
 from orchestrator.live.refusal import Refusal, sentence
@@ -48,13 +48,19 @@ class Relay:
     A run on the web UI's own nodes comes first. Otherwise the daemon is that of the current
     cluster, within this server's options.
 
+    Args:
+        variant_names: the variants that a request to start a run may choose.
+
     Attributes:
         last_words: what became of the live runs when the server stopped.
     """
 
-    def __init__(self, paths: LabPaths, wanted: WantedCluster) -> None:
+    def __init__(
+        self, paths: LabPaths, wanted: WantedCluster, variant_names: Sequence[str]
+    ) -> None:
         self._paths = paths
         self._wanted = wanted
+        self._variant_names = variant_names
         self._lock = threading.Lock()
         self._offer: tuple[float, Offer] | None = None
         self._child: ChildDaemon | None = None
@@ -80,10 +86,12 @@ class Relay:
         if path == "/live.json":
             return JSONResponse(await run_in_threadpool(self._state))
         daemon = await run_in_threadpool(self._daemon_for, path)
-        if daemon is None and path == "/live/begin":
-            if started := await run_in_threadpool(self._begin_on_cluster, data or {}):
-                return started
-            daemon = await run_in_threadpool(self._use_child)
+        if path == "/live/begin":
+            choice = read_choice(data or {}, self._variant_names)
+            if daemon is None:
+                if started := await run_in_threadpool(self._begin_on_cluster, choice):
+                    return started
+                daemon = await run_in_threadpool(self._use_child)
         if daemon is None:
             raise _no_run(data)
         query = dict(request.query_params)
@@ -150,7 +158,7 @@ class Relay:
             offer = self._offer[1]
             if offer.has_choice and self._child is None:
                 # Let the daemon load while the user looks at the offer.
-                self._child = ChildDaemon(self._paths, self._wanted.own_nodes)
+                self._child = ChildDaemon(self._paths, self._wanted.own_nodes, self._variant_names)
         return offer.as_state("beginning" if own and own["state"] == "beginning" else "none")
 
     def _daemon_for(self, path: str) -> LiveClient | None:
@@ -171,13 +179,12 @@ class Relay:
             if self._child is None or not self._child.is_alive():
                 if self._child is not None:
                     self._child.close()
-                self._child = ChildDaemon(self._paths, self._wanted.own_nodes)
+                self._child = ChildDaemon(self._paths, self._wanted.own_nodes, self._variant_names)
             self._child.is_used = True
             return self._child.client
 
-    def _begin_on_cluster(self, data: Mapping[str, Any]) -> Response | None:
+    def _begin_on_cluster(self, choice: Choice | None) -> Response | None:
         """Start a daemon for the containers of ``up``, if any. Their faults may outlive this server."""
-        choice = read_choice(data)
         try:
             spec = self._wanted.throwaway_up() or self._wanted.containers_up()
             if spec is None:

@@ -20,7 +20,7 @@ from orchestrator.results.feed import FEED_FILE, follow_file
 from orchestrator.utils.json_io import compact
 from orchestrator.web.live.sse import BATCH_S, message
 from orchestrator.web.security import has_token
-from orchestrator.web.solutions import without_source
+from orchestrator.web.user_source import without_source
 
 _POLL_EVERY_S: Final = 0.1
 _CURSOR_DIGITS: Final = 15

@@ -27,7 +27,7 @@ from orchestrator.results.streaming.live_verdict import (
     worst_result,
 )
 from orchestrator.utils import json_io
-from orchestrator.web.solutions import without_source
+from orchestrator.web.user_source import without_source
 from paxos.checker import OK, UNKNOWN
 
 BATCH_S: Final = 0.016

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 from playwright.sync_api import Browser, Page, expect
 
-from orchestrator.web.assets.stories import story_files
+from orchestrator.course.assets.stories import story_files
 from paxos.checker.results.explanations import explain_path
 from paxos.events import Event, encode, event_id_of, narrate
 from tests.support.web.replay import reopened, shared

@@ -8,7 +8,7 @@ from typing import Any, Final
 import pytest
 from playwright.sync_api import Page, expect
 
-from orchestrator.web.assets.stories import story_files
+from orchestrator.course.assets.stories import story_files
 from tests.support.web import lessons
 from tests.support.web.lessons import expect_caption, step_words
 from tests.support.web.page import awaited, settled

@@ -4,7 +4,7 @@ import json
 
 from playwright.sync_api import Page, expect
 
-from orchestrator.web.assets.stories import story_files
+from orchestrator.course.assets.stories import story_files
 from paxos.events import Event, event_id_of
 from tests.support.web.page import Visit
 

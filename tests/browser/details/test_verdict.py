@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Page, expect
 
-from orchestrator.web.assets.stories import story_files
+from orchestrator.course.assets.stories import story_files
 from paxos.events import event_id_of, narrate
 from tests.support.web.page import choose, expect_verdict, settled
 from tests.support.web.replay import place, reopened, run, shared

@@ -7,7 +7,7 @@ from typing import Any, Literal
 import pytest
 from playwright.sync_api import Browser, Page, expect
 
-from orchestrator.web.assets.core_archive import scenario_data
+from orchestrator.course.assets.core_archive import scenario_data
 from paxos.sandbox import run
 from paxos.variants import VARIANTS
 from paxos.variants.multi import VARIANTS as MULTI_VARIANTS

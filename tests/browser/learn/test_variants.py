@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 from playwright.sync_api import Browser, Page, expect
 
-from orchestrator.web.assets.stories import variants_json
+from orchestrator.course.assets.stories import variants_json
 from paxos.events.rules import rule_label
 from paxos.variants import VARIANTS
 from tests.support.thorough import THOROUGH

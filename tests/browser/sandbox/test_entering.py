@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator
 import pytest
 from playwright.sync_api import Browser, Page, expect
 
-from orchestrator.web.assets.stories import story_files
+from orchestrator.course.assets.stories import story_files
 from paxos.events import Event, event_id_of
 from tests.support.thorough import THOROUGH
 from tests.support.web.lessons import (

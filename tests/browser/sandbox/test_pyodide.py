@@ -8,9 +8,9 @@ from typing import Any
 import pytest
 from playwright.sync_api import Browser, Page, Route
 
-from orchestrator.web.assets import pyodide_snapshot
-from orchestrator.web.assets.core_archive import scenario_data
-from orchestrator.web.assets.pyodide import FOLDER as PYODIDE_FOLDER
+from orchestrator.course.assets import pyodide_snapshot
+from orchestrator.course.assets.core_archive import scenario_data
+from orchestrator.course.assets.pyodide import FOLDER as PYODIDE_FOLDER
 from paxos.sandbox import run, whatif
 from tests.support.core.sandbox_recipes import ACCEPT, MANY, PEAR, need_pyodide, recipe
 from tests.support.thorough import THOROUGH, if_thorough

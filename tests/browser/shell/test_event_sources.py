@@ -16,8 +16,8 @@ from typing import Any
 import pytest
 from playwright.sync_api import Browser, Page, expect
 
+from orchestrator.course.assets.stories import story_files
 from orchestrator.scenarios.reading import read_scenario
-from orchestrator.web.assets.stories import story_files
 from paxos.checker import merge
 from paxos.events import Event, event_id_of, narrate
 from tests.benchmarks.feed_load import serving_feed

@@ -10,9 +10,9 @@ from axe_playwright_python.base import AXE_SCRIPT
 from markdown_it import MarkdownIt
 from playwright.sync_api import expect
 
+from orchestrator.course.assets.docs import table_rows
+from orchestrator.course.manual import build, sources
 from orchestrator.utils.errors import LabError
-from orchestrator.web.assets.docs import table_rows
-from orchestrator.web.manual import build, sources
 from paxos.events.rules import LOG_RULES, RULEBOOK, rule_label
 from tests.support.paths import ROOT
 from tests.support.skips import missing_tool

@@ -8,8 +8,8 @@ import pytest
 from axe_playwright_python.sync_playwright import Axe
 from playwright.sync_api import Browser, Page, Route, expect
 
+from orchestrator.course.static_site import with_policy
 from orchestrator.web.files import page_files
-from orchestrator.web.static_site import with_policy
 from tests.support.web.intercept import HeldRequest, intercept
 from tests.support.web.page import MARKUP, Visit, choose, settled, visiting
 from tests.support.web.replay import reopened, run, sentence, shared

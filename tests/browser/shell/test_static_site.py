@@ -9,7 +9,7 @@ from typing import Final
 import pytest
 from playwright.sync_api import Browser, Page, expect
 
-from orchestrator.web.assets.core_archive import scenario_data
+from orchestrator.course.assets.core_archive import scenario_data
 from paxos.sandbox import run
 from tests.support.core.exercise_answers import SOLUTIONS
 from tests.support.core.sandbox_recipes import MANY

@@ -9,8 +9,8 @@ from typing import Literal
 import pytest
 from playwright.sync_api import Page, expect
 
-from orchestrator.web.assets.algorithm import algorithm_json
-from orchestrator.web.assets.docs import table_rows
+from orchestrator.course.assets.algorithm import algorithm_json
+from orchestrator.course.assets.docs import table_rows
 from paxos.variants.clauses import CLAUSES
 from tests.support.paths import ROOT
 from tests.support.thorough import THOROUGH

@@ -2,7 +2,7 @@
 
 from playwright.sync_api import expect
 
-from orchestrator.web.assets.stories import story_files
+from orchestrator.course.assets.stories import story_files
 from paxos.events import decode, event_id_of
 from tests.support.web.page import Visit
 from tests.support.web.stage import CALM, open_at, ready

@@ -6,7 +6,7 @@ import re
 import pytest
 from playwright.sync_api import expect
 
-from orchestrator.web import static_site
+from orchestrator.course import static_site
 from tests.browser.live.test_violations_and_untrusted_text import going, publish_verdict
 from tests.support.web.page import MARKUP, choose, drop, expect_verdict, visiting
 from tests.support.web.sample_logs.multi_runs import steady, violating, with_gap, with_second_epoch

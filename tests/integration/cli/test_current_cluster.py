@@ -92,7 +92,7 @@ class Lab:
 
     def shown_on_page(self, world=None):
         source = offer.WantedCluster(self.paths, world, None)
-        daemon = Relay(self.paths, source).daemon()
+        daemon = Relay(self.paths, source, ()).daemon()
         return daemon.run if daemon else self.containers[source.containers_up().node_count]
 
     def scenario(self, words):
@@ -303,5 +303,5 @@ def test_engine_says_whose_code_containers_run_without_their_daemon(lab, monkeyp
     wanted = offer.WantedCluster(lab.paths, None, None)
     assert "mine.py" in wanted.offer().why
     with pytest.raises(Reached) as reached:
-        Relay(lab.paths, wanted)._begin_on_cluster({})
+        Relay(lab.paths, wanted, ())._begin_on_cluster(None)
     assert reached.value.args[1].classes == MINE

@@ -18,12 +18,12 @@ import pytest
 from click.testing import CliRunner
 
 from orchestrator.cli.main import app
+from orchestrator.course import static_site
+from orchestrator.course.assets import bundler, npm, pyodide, pyodide_snapshot
+from orchestrator.course.assets.background_download import BackgroundDownload
+from orchestrator.course.assets.core_archive import core_zip, scenario_data
+from orchestrator.course.site_files.names import MARK
 from orchestrator.utils.errors import LabError
-from orchestrator.web import static_site
-from orchestrator.web.assets import bundler, npm, pyodide, pyodide_snapshot
-from orchestrator.web.assets.background_download import BackgroundDownload
-from orchestrator.web.assets.core_archive import core_zip, scenario_data
-from orchestrator.web.site_files.names import MARK
 from paxos.sandbox import run
 from tests.support.core.sandbox_recipes import MANY
 from tests.support.web.nodejs import node_path
@@ -211,7 +211,7 @@ class TestBuild:
     )
     def test_command_says_how_to_add_the_manual(self, bare, monkeypatch, is_installed, remedy):
         monkeypatch.setenv("PAXOS_LAB_LOGS", str(bare.parent / "logs"))
-        monkeypatch.setattr("orchestrator.web.manual.build.IS_INSTALLED", is_installed)
+        monkeypatch.setattr("orchestrator.course.manual.build.IS_INSTALLED", is_installed)
         done = CliRunner().invoke(app, ["site", "--out", str(bare)])
         assert done.exit_code == 0, done.output
         assert remedy in done.output
@@ -253,7 +253,7 @@ def test_make_site_leaves_the_description_of_the_sandbox_to_the_export(root):
 class TestCore:
     def test_equal_sources_give_equal_bytes(self) -> None:
         """The archive is built in another process, with another hash seed, at another time."""
-        code = "import sys; from orchestrator.web.assets.core_archive import core_zip; sys.stdout.buffer.write(core_zip())"
+        code = "import sys; from orchestrator.course.assets.core_archive import core_zip; sys.stdout.buffer.write(core_zip())"
         env = {**os.environ, "PYTHONHASHSEED": "7", "TZ": "Asia/Tokyo"}
         done = subprocess.run(
             [sys.executable, "-c", code], capture_output=True, env=env, check=True

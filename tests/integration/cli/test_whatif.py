@@ -8,9 +8,9 @@ from click.testing import CliRunner, Result
 
 from orchestrator.cli.main import app
 from orchestrator.console.explanations import why_text
+from orchestrator.course.assets.stories import story_files
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import HOME_VARIABLE
-from orchestrator.web.assets.stories import story_files
 from paxos.checker import explain_path
 from paxos.scenario import parse
 

@@ -11,13 +11,13 @@ from pathlib import Path
 
 import pytest
 
+from orchestrator.course.assets.core_archive import scenario_data
 from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
 from orchestrator.results.writer import Result
 from orchestrator.scenarios.catalog import BROKEN, FOLDER, broken_names, scenario_names
 from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.paths import LabPaths
-from orchestrator.web.assets.core_archive import scenario_data
 from paxos.check import check_and_replay_path
 from paxos.checker import OK, VIOLATED
 from paxos.variants import GROUPS

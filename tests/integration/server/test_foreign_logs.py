@@ -11,10 +11,10 @@ from click.testing import CliRunner
 from starlette.types import ASGIApp, Message, Scope
 
 from orchestrator.cli.main import app as command_line
+from orchestrator.course.assets.stories import story_files
 from orchestrator.utils.errors import LabError
 from orchestrator.verification.whatif import run_whatif
 from orchestrator.web.app import create_app
-from orchestrator.web.assets.stories import story_files
 from paxos.checker import LogFormatError, check_lines, check_path
 from paxos.events import Event, cluster, decode, problems
 from paxos.events.event_format import NO_BALLOT

@@ -9,10 +9,11 @@ from typing import Any, Final
 
 import pytest
 
+from orchestrator.course.generated import GeneratedContent
+from orchestrator.course.routes import CourseRoutes
 from orchestrator.live.controller import Live, LiveController
 from orchestrator.results.feed import Feed
 from orchestrator.web import serve
-from orchestrator.web.generated import GeneratedContent
 from orchestrator.web.live.sse import BATCH_S, EventStream
 from paxos.scenario.steps import VERBS
 from paxos.scenario.verbs import WAITS
@@ -76,7 +77,7 @@ class TestToken:
 
         monkeypatch.setattr(GeneratedContent, "warm", interrupt)
         for _ in range(2):
-            serve(tmp_path, 0, on_ready=printed.append)
+            serve(tmp_path, 0, on_ready=printed.append, extras=[CourseRoutes()])
         first, second = (address.partition("#token=")[2] for address in printed)
         assert first != second
         # Base 64 holds six bits in a letter.

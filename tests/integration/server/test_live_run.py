@@ -61,7 +61,7 @@ def run(site: Page) -> Iterator[str]:
 def relaying(home: Path, world: str | None, node_count: int | None) -> Iterator[Page]:
     """Run the web UI's server in this process, so that a test can change how it finds clusters."""
     paths = LabPaths(home)
-    relay = Relay(paths, offer.WantedCluster(paths, world, node_count))
+    relay = Relay(paths, offer.WantedCluster(paths, world, node_count), ())
     with serving(paths.logs, relay.answer) as url:
         try:
             yield Page(url)

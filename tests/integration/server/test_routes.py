@@ -17,9 +17,9 @@ from pathlib import Path
 
 import pytest
 
+from orchestrator.course.generated import CachedValue
 from orchestrator.web import PAGE, PageError, find_file, list_runs, serve
 from orchestrator.web.files import page_files
-from orchestrator.web.generated import CachedValue
 from paxos.events import CATALOGUE
 from tests.support.paths import ROOT
 from tests.support.web.nodejs import node_path
@@ -262,7 +262,7 @@ class TestDerivedFiles:
             asked.set()
             never.wait()
 
-        monkeypatch.setattr("orchestrator.web.assets.stories.stories_json", endless)
+        monkeypatch.setattr("orchestrator.course.assets.stories.stories_json", endless)
         with ThreadPoolExecutor(1) as pool:
             with serving(tmp_path) as url:
                 answer = pool.submit(ask, urllib.parse.urlsplit(url).netloc, "/stories.json")

@@ -11,9 +11,9 @@ from dataclasses import replace
 
 import pytest
 
-from orchestrator.web import sandbox
-from orchestrator.web.assets import pyodide, pyodide_hints
-from orchestrator.web.assets.core_archive import scenario_data
+from orchestrator.course import sandbox
+from orchestrator.course.assets import pyodide, pyodide_hints
+from orchestrator.course.assets.core_archive import scenario_data
 from orchestrator.web.security import BODY_LIMIT_BYTES
 from paxos.sandbox import run
 from paxos.sandbox.api import answer

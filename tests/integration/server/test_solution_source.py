@@ -5,9 +5,9 @@ from urllib.request import Request, urlopen
 
 import pytest
 
-from orchestrator.web import static_site
+from orchestrator.course import static_site
 from orchestrator.web.security import TOKEN_HEADER
-from orchestrator.web.solutions import json_without_source
+from orchestrator.web.user_source import json_without_source
 from paxos.grading.exercises.file import assembled
 from tests.support.core.exercise_answers import SOLUTIONS
 from tests.support.terminal import terminal_in

@@ -13,13 +13,13 @@ from node.wire import generate
 from orchestrator.admin import live_client
 from orchestrator.backends.docker.images import builder
 from orchestrator.cli.main import app
+from orchestrator.course.site_files.names import MARK
+from orchestrator.course.site_files.replacement import claim, replacing, users_entries
 from orchestrator.results import announcements
 from orchestrator.results.store_trials import new_store_trial
 from orchestrator.utils import resources
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import HOME_VARIABLE, LabPaths
-from orchestrator.web.site_files.names import MARK
-from orchestrator.web.site_files.replacement import claim, replacing, users_entries
 
 SCENARIO = ("scenario", "late-proposer", "--world", "sim")
 OLD_APP, OLD_RUNS = "app-0123456789ab", "runs-0123456789ab"

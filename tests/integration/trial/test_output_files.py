@@ -15,9 +15,9 @@ from click.testing import CliRunner
 
 from orchestrator.cli.main import app
 from orchestrator.cli.output_file import SCENARIO, check_output, table_of_grades
+from orchestrator.course.assets.stories import story_files
 from orchestrator.trial.classes.assignments import WRITE_PAXOS
 from orchestrator.utils.errors import LabError
-from orchestrator.web.assets.stories import story_files
 from paxos.grading.exercises.file import assembled
 from tests.support.paths import ROOT
 

@@ -9,7 +9,7 @@ import zlib
 
 import pytest
 
-from orchestrator.web.assets.core_archive import scenario_data
+from orchestrator.course.assets.core_archive import scenario_data
 from tests.released.compare import __main__ as command
 from tests.released.compare import cases, history
 from tests.released.compare.losses import losses

@@ -19,9 +19,14 @@ from pathlib import Path
 from ruamel.yaml import YAML
 
 import paxos
-from orchestrator.web.assets.core_archive import scenario_data
 from tests.released.compare.cases import random_case
 from tests.released.compare.outcomes import Outcome, export_outcome, link_outcome
+
+try:
+    from orchestrator.course.assets.core_archive import scenario_data
+except ModuleNotFoundError:
+    # Its place in release 3.0.0 and earlier.
+    from orchestrator.web.assets.core_archive import scenario_data
 
 CODE = Path(paxos.__file__).parents[1]
 

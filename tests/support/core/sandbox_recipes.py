@@ -5,8 +5,8 @@ import json
 import textwrap
 from typing import Any
 
-from orchestrator.web.assets.core_archive import scenario_data
-from orchestrator.web.assets.pyodide import pyodide_files
+from orchestrator.course.assets.core_archive import scenario_data
+from orchestrator.course.assets.pyodide import pyodide_files
 from paxos import sandbox
 from paxos.events import Event
 from paxos.protocol import Acceptor

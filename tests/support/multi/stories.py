@@ -3,7 +3,7 @@
 import json
 from functools import cache
 
-from orchestrator.web.assets.stories import list_stories, story_files
+from orchestrator.course.assets.stories import list_stories, story_files
 from tests.support.web.nodejs import ask_node
 
 MULTI_LESSONS = ("log", "gaps", "reads", "lock", "voters")

@@ -3,7 +3,7 @@
 import random
 from typing import Any
 
-from orchestrator.web.assets.stories import story_files
+from orchestrator.course.assets.stories import story_files
 from paxos.events import Event, decode, encode, event_id_of
 from tests.support.web.nodejs import ask_node
 

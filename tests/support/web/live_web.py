@@ -8,6 +8,7 @@ from orchestrator.live.offer import WantedCluster
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from orchestrator.web.live.proxy import Relay
+from paxos.variants.multi import VARIANTS
 from tests.support.thorough import THOROUGH
 from tests.support.web.server import Page, lab_web, serving
 
@@ -26,7 +27,7 @@ def live_web(home: Path, *, world: str | None = None, nodes: int | None = None) 
             yield site
         return
     paths = LabPaths(home)
-    relay = Relay(paths, WantedCluster(paths, world, nodes))
+    relay = Relay(paths, WantedCluster(paths, world, nodes), tuple(VARIANTS))
     with serving(paths.logs, relay.answer) as url:
         try:
             yield Page(url)

@@ -8,8 +8,8 @@ from typing import Any, Final
 
 import pytest
 
-from orchestrator.web import sandbox
-from orchestrator.web.assets import pyodide, pyodide_hints
+from orchestrator.course import sandbox
+from orchestrator.course.assets import pyodide, pyodide_hints
 from tests.support.core.sandbox_recipes import PEAR, recipe
 
 LONG_SEARCH: Final = {

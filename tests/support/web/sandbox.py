@@ -15,8 +15,8 @@ from typing import Any
 import pytest
 from playwright.sync_api import Browser, Locator, Page, expect
 
-from orchestrator.web.assets.core_archive import scenario_data
-from orchestrator.web.assets.pyodide import sandbox_json
+from orchestrator.course.assets.core_archive import scenario_data
+from orchestrator.course.assets.pyodide import sandbox_json
 from paxos.events import Event
 from paxos.sandbox import api, run
 from paxos.sandbox.user_code import checks

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from orchestrator.web import static_site
+from orchestrator.course import static_site
 from tests.support.core.sandbox_recipes import need_pyodide
 from tests.support.thorough import THOROUGH
 from tests.support.web.sample_logs.latency import write_chart

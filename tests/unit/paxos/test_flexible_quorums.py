@@ -12,11 +12,11 @@ from node import unsafe
 from node.config import BadConfiguration, Config
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.cli.main import app
+from orchestrator.course.assets.stories import story_files
 from orchestrator.harness.planned_run import plan_run
 from orchestrator.scenarios.finding import find_scenario
 from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.paths import LabPaths
-from orchestrator.web.assets.stories import story_files
 from paxos import check, sandbox
 from paxos.check import check_and_replay, check_and_replay_path
 from paxos.checker import merge

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from orchestrator.web.assets.algorithm import algorithm_json
+from orchestrator.course.assets.algorithm import algorithm_json
 from paxos.variants import VARIANTS
 from tests.support.multi.stories import single_decree_stories
 from tests.support.paths import ROOT

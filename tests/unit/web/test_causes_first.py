@@ -9,7 +9,7 @@ import pytest
 from rich.console import Console
 
 from orchestrator.console.narrator import Narrator
-from orchestrator.web.assets.stories import list_stories, story_files
+from orchestrator.course.assets.stories import list_stories, story_files
 from paxos.checker import merge
 from paxos.events import decode, event_id_of, narrate
 from tests.support.paths import ROOT

@@ -5,7 +5,7 @@ from collections import Counter
 import pytest
 
 from orchestrator.admin.records.disks import DiskCopy, Disks
-from orchestrator.web.assets.stories import story_files
+from orchestrator.course.assets.stories import story_files
 from paxos.events import decode
 from paxos.simulator import World, fuzz
 from paxos.simulator.disk import CLUSTER, SimulatedDisk

@@ -10,11 +10,11 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from ruamel.yaml import YAML
 
+from orchestrator.course.assets.core_archive import scenario_data
+from orchestrator.course.assets.stories import story_files
 from orchestrator.scenarios.catalog import BROKEN as BROKEN_FOLDER
 from orchestrator.scenarios.catalog import FOLDER
 from orchestrator.scenarios.reading import read_scenario, read_with_data
-from orchestrator.web.assets.core_archive import scenario_data
-from orchestrator.web.assets.stories import story_files
 from paxos.events import Event, event_id_of, narrate
 from paxos.sandbox import run as play
 from paxos.scenario import parse

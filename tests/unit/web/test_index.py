@@ -10,7 +10,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from orchestrator.web.assets.stories import story_files
+from orchestrator.course.assets.stories import story_files
 from paxos.events import CATALOGUE, Event, event_id_of
 from paxos.simulator.fuzz import run_seed
 from tests.support.core.big_log import log_lines

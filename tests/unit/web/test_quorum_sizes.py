@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from orchestrator.web.assets.stories import story_files
+from orchestrator.course.assets.stories import story_files
 from tests.support.paths import ROOT
 from tests.support.web.indexer import column_of, header_of, index_of
 from tests.support.web.reducer import assert_terminal_agrees, folded

@@ -6,7 +6,7 @@ from typing import Any, Final
 
 import pytest
 
-from orchestrator.web.assets.stories import story_files
+from orchestrator.course.assets.stories import story_files
 from paxos.events import Event, decode
 from tests.support.web.drawing import drawn
 from tests.support.web.nodejs import ask_node

@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
+from orchestrator.course.assets.stories import story_files, variants_json
 from orchestrator.scenarios.catalog import broken_names
-from orchestrator.web.assets.stories import story_files, variants_json
 from paxos.checker import Verdict, check_lines, merge
 from paxos.events import CATALOGUE, Event, decode, event_id_of
 from tests.support.web.nodejs import ask_node

@@ -5,8 +5,8 @@ from typing import Any
 
 import pytest
 
+from orchestrator.course.assets.stories import story_files
 from orchestrator.harness.variants import implementation_of
-from orchestrator.web.assets.stories import story_files
 from paxos.checker import check_lines, merge
 from paxos.events import Event, decode, event_id_of, narrate
 from paxos.simulator.fuzz import run_seed

@@ -3,7 +3,7 @@
 import json
 from typing import Any
 
-from orchestrator.web.assets.stories import story_files
+from orchestrator.course.assets.stories import story_files
 
 Row = dict[str, Any]
 

@@ -3,7 +3,7 @@
 import json
 from typing import Any, Final
 
-from orchestrator.web.assets.stories import story_files
+from orchestrator.course.assets.stories import story_files
 from paxos.events import Event, decode, encode
 
 LINES: Final = [decode(row) for row in story_files("basic")["events.jsonl"].splitlines()]

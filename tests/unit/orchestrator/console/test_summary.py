@@ -10,8 +10,8 @@ from click.testing import CliRunner
 from orchestrator.cli.main import app
 from orchestrator.console.milestones import turns
 from orchestrator.console.summary import digest
+from orchestrator.course.assets.stories import story_files
 from orchestrator.utils.paths import HOME_VARIABLE
-from orchestrator.web.assets.stories import story_files
 from paxos.events import Event
 from tests.support.web.server import recorded
 

@@ -6,12 +6,7 @@ from typing import Any
 
 import pytest
 
-from orchestrator.scenarios.catalog import BROKEN, FOLDER, broken_names, scenario_names
-from orchestrator.scenarios.multi_catalog import BROKEN_MULTI, broken_multi_names, multi_paths
-from orchestrator.scenarios.reading import read_scenario
-from orchestrator.utils.paths import PROJECT
-from orchestrator.verification.variant_docs import diff
-from orchestrator.web.assets.stories import (
+from orchestrator.course.assets.stories import (
     FILES,
     UnknownStory,
     _simulated_files,
@@ -20,6 +15,11 @@ from orchestrator.web.assets.stories import (
     story_files,
     variants_json,
 )
+from orchestrator.scenarios.catalog import BROKEN, FOLDER, broken_names, scenario_names
+from orchestrator.scenarios.multi_catalog import BROKEN_MULTI, broken_multi_names, multi_paths
+from orchestrator.scenarios.reading import read_scenario
+from orchestrator.utils.paths import PROJECT
+from orchestrator.verification.variant_docs import diff
 from paxos.checker import check_lines
 from paxos.events import decode
 from paxos.scenario import parse

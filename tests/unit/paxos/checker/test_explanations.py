@@ -13,7 +13,7 @@ from typing import Any
 
 import pytest
 
-from orchestrator.web.assets.stories import story_files
+from orchestrator.course.assets.stories import story_files
 from paxos.checker import RULES, Run, check_lines, explain, explain_path
 from paxos.checker.facts import Fact
 from paxos.checker.history import History

@@ -7,9 +7,9 @@ from typing import Any, cast
 
 import pytest
 
+from orchestrator.course.assets.core_archive import scenario_data
 from orchestrator.harness.log_watcher import Start, Watch
 from orchestrator.harness.recording import RealRun, Recording
-from orchestrator.web.assets.core_archive import scenario_data
 from paxos.checker import Verdict, check_lines, merge
 from paxos.events import Event, closing_fields
 from paxos.rng import Rng

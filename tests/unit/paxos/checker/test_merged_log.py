@@ -9,7 +9,7 @@ import pytest
 from click.testing import CliRunner
 
 from orchestrator.cli.main import app
-from orchestrator.web.assets.core_archive import scenario_data
+from orchestrator.course.assets.core_archive import scenario_data
 from paxos.checker import Run, check_lines, check_path, load_run, run_from_log
 from paxos.events import Event, LogFormatError, event_id_of
 from paxos.rng import Rng

@@ -9,7 +9,7 @@ import pytest
 from click.testing import CliRunner
 
 from orchestrator.cli.main import app
-from orchestrator.web.assets.core_archive import scenario_data
+from orchestrator.course.assets.core_archive import scenario_data
 from paxos.checker import Verdict, check_lines, check_path, explain_path
 from paxos.events import encode
 from paxos.rng import Rng

@@ -7,8 +7,8 @@ import zipfile
 
 import pytest
 
+from orchestrator.course.assets.stories import story_files
 from orchestrator.trial.capture.recording import TrafficCapture
-from orchestrator.web.assets.stories import story_files
 from paxos.checker import explain, explain_path
 from paxos.events import decode
 from paxos.events.rules import OWN_CLASSES

@@ -5,9 +5,9 @@ import json
 
 import pytest
 
+from orchestrator.course.assets.core_archive import scenario_data
+from orchestrator.course.assets.docs import table_rows
 from orchestrator.utils.paths import PROJECT
-from orchestrator.web.assets.core_archive import scenario_data
-from orchestrator.web.assets.docs import table_rows
 from paxos.events import event_id_of
 from paxos.grading.exercises.file import assembled, empty_exercises, skeleton
 from paxos.grading.exercises.texts import EXERCISES, RULES

@@ -5,9 +5,9 @@ from pathlib import Path
 
 import pytest
 
+from orchestrator.course.assets import pyodide
 from orchestrator.trial.classes import exercise_worker
 from orchestrator.trial.classes.results import skipped_notes
-from orchestrator.web.assets import pyodide
 from paxos.grading import versions
 from paxos.grading.exercises.texts import EXERCISES
 from paxos.sandbox.recipe import SandboxError

@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from orchestrator.web.assets.core_archive import scenario_data
-from orchestrator.web.assets.stories import story_files
+from orchestrator.course.assets.core_archive import scenario_data
+from orchestrator.course.assets.stories import story_files
 from paxos.sandbox import SandboxError, run, whatif
 from paxos.sandbox.counterexample import NO_LONGER_REACHABLE, VIOLATED_BEFORE_MANUAL
 from paxos.sandbox.recipe import read_recipe

@@ -2,7 +2,7 @@
 
 import pytest
 
-from orchestrator.web.assets.core_archive import scenario_data
+from orchestrator.course.assets.core_archive import scenario_data
 from paxos.sandbox import SandboxError, repair
 
 REFUSES = "def on_accept(self, source, message):\n    return self, []\n"

@@ -8,11 +8,11 @@ from click.testing import CliRunner
 
 from orchestrator.cli.commands.scenario_plan import choose_world_and_seed
 from orchestrator.cli.main import app
+from orchestrator.course.assets.core_archive import scenario_data
 from orchestrator.live.scenario_export import as_yaml
 from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import PROJECT
-from orchestrator.web.assets.core_archive import scenario_data
 from paxos import sandbox
 from tests.released.compare.cases import KINDS, ForkingUser, random_case
 from tests.support.thorough import THOROUGH

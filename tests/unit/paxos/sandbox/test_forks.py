@@ -9,7 +9,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from orchestrator.web.assets.core_archive import scenario_data
+from orchestrator.course.assets.core_archive import scenario_data
 from paxos.checker import merge
 from paxos.events import encode
 from paxos.sandbox import SandboxError, run

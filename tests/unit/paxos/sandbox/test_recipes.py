@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from orchestrator.web.assets.core_archive import scenario_data
+from orchestrator.course.assets.core_archive import scenario_data
 from paxos.checker import merge
 from paxos.events import encode
 from paxos.sandbox import SandboxError, check_jsonl, run

@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from orchestrator.web.assets.core_archive import scenario_data
-from orchestrator.web.assets.stories import variants_json
+from orchestrator.course.assets.core_archive import scenario_data
+from orchestrator.course.assets.stories import variants_json
 from paxos.sandbox import SandboxError, repair
 from paxos.sandbox.user_code import checks
 from paxos.sandbox.user_code.handler import _broken_code_location, repaired_implementation

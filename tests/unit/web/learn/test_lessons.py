@@ -10,8 +10,8 @@ from typing import Any
 
 import pytest
 
-from orchestrator.web.assets.core_archive import scenario_data
-from orchestrator.web.assets.stories import variants_json
+from orchestrator.course.assets.core_archive import scenario_data
+from orchestrator.course.assets.stories import variants_json
 from paxos.sandbox import run
 from tests.support.web.challenges import LINKED_RECIPES
 from tests.support.web.lessons import EXHIBITS, lesson_texts, places_of, write_stories

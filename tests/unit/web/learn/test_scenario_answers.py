@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from orchestrator.web.assets.stories import story_files
+from orchestrator.course.assets.stories import story_files
 from tests.support.web.nodejs import ask_node
 
 ANSWERS = {

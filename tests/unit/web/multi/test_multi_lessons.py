@@ -6,8 +6,8 @@ from collections import defaultdict
 
 import pytest
 
-from orchestrator.web.assets.core_archive import scenario_data
-from orchestrator.web.assets.stories import story_files, variants_json
+from orchestrator.course.assets.core_archive import scenario_data
+from orchestrator.course.assets.stories import story_files, variants_json
 from paxos.sandbox import run
 from tests.support.multi.stories import MULTI_LESSONS, events_of, multi_lessons
 from tests.support.web.nodejs import ask_node

@@ -6,7 +6,7 @@ from collections import Counter
 
 import pytest
 
-from orchestrator.web.assets.core_archive import scenario_data
+from orchestrator.course.assets.core_archive import scenario_data
 from paxos.sandbox import run
 from paxos.sandbox.recipe import forked
 from paxos.scenario.multi.protocols import page_verbs

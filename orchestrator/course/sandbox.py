@@ -24,11 +24,12 @@ from starlette.requests import ClientDisconnect, Request
 from starlette.responses import Response
 from starlette.routing import Route
 
+from orchestrator.course import sandbox_worker
+from orchestrator.course.sandbox_worker import OUT_OF_MEMORY, read_frame, write_frame
 from orchestrator.live.refusal import Refusal
 from orchestrator.utils import interpreter, json_io
-from orchestrator.web import sandbox_worker, security
-from orchestrator.web.generated import on_thread
-from orchestrator.web.sandbox_worker import OUT_OF_MEMORY, read_frame, write_frame
+from orchestrator.web import security
+from orchestrator.web.threads import on_thread
 
 _USE_LESS_HINT: Final = "Use a shorter run, or smaller bounds for the search."
 _SHUTDOWN_MESSAGE: Final = "The server is shutting down."
@@ -81,7 +82,7 @@ class _Child:
         Raises:
             Refusal: the process exited.
         """
-        from orchestrator.web.assets.core_archive import scenario_data  # noqa: PLC0415 - slow
+        from orchestrator.course.assets.core_archive import scenario_data  # noqa: PLC0415 - slow
 
         requests = self.process.stdin
         responses = self.process.stdout

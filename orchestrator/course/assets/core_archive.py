@@ -5,9 +5,9 @@ from functools import cache
 from io import BytesIO
 from typing import Any, Final
 
+from orchestrator.course.assets.stories import scenarios_json
 from orchestrator.utils.json_io import compact
 from orchestrator.utils.paths import PROJECT
-from orchestrator.web.assets.stories import scenarios_json
 
 _CORE: Final = PROJECT / "paxos"
 _SCENARIOS: Final = "paxos/sandbox/scenarios.json"

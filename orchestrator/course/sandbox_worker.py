@@ -8,8 +8,7 @@ Both directions use frames: an 8-byte length, and then that many bytes. The firs
 child receives holds the scenarios as JSON. Each further frame is a request, and gets two frames
 back: a JSON header, and the body of the response.
 
-The file is run as a script, with the memory limit in bytes as its argument, because importing
-its package would load the whole HTTP server.
+The file is run as a script, with the memory limit in bytes as its argument.
 """
 
 import contextlib

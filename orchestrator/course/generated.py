@@ -18,24 +18,10 @@ from starlette.routing import Route
 
 from orchestrator.utils import json_io
 from orchestrator.web.files import TYPES, file_response, missing
+from orchestrator.web.threads import on_thread
 
 # Modules are imported on first use, so that the server prints its URL sooner.
 # ruff: noqa: PLC0415
-
-
-def on_thread[T](work: Callable[[], T]) -> Future[T]:
-    """Start work on a daemon thread, so that shutdown does not wait for it."""
-    future: Future[T] = Future()
-    future.set_running_or_notify_cancel()
-
-    def run() -> None:
-        try:
-            future.set_result(work())
-        except BaseException as error:  # Top of the thread: pass the error to the caller.
-            future.set_exception(error)
-
-    threading.Thread(target=run, daemon=True).start()
-    return future
 
 
 class CachedValue:
@@ -61,9 +47,9 @@ class CachedValue:
 
 
 def _generate_json(name: str) -> bytes:
-    from orchestrator.web.assets import stories
-    from orchestrator.web.assets.algorithm import algorithm_json
-    from orchestrator.web.assets.exercises import exercises_json
+    from orchestrator.course.assets import stories
+    from orchestrator.course.assets.algorithm import algorithm_json
+    from orchestrator.course.assets.exercises import exercises_json
 
     make = {
         "algorithm": algorithm_json,
@@ -76,13 +62,13 @@ def _generate_json(name: str) -> bytes:
 
 
 def _core() -> bytes:
-    from orchestrator.web.assets.core_archive import core_zip
+    from orchestrator.course.assets.core_archive import core_zip
 
     return core_zip()
 
 
 def _story_file(request: Request) -> Response:
-    from orchestrator.web.assets.stories import UnknownStory, story_files
+    from orchestrator.course.assets.stories import UnknownStory, story_files
 
     name = request.path_params["file"]
     try:
@@ -95,7 +81,7 @@ def _story_file(request: Request) -> Response:
 
 
 def _pyodide(request: Request) -> Response:
-    from orchestrator.web.assets.pyodide import pyodide_files
+    from orchestrator.course.assets.pyodide import pyodide_files
 
     files = pyodide_files()
     if isinstance(files, str):
@@ -110,23 +96,23 @@ def _snapshot(_request: Request) -> Response:
 
     If there is no snapshot, send an empty body, because a browser would log a 404 as an error.
     """
-    from orchestrator.web.assets.pyodide import FOLDER
-    from orchestrator.web.assets.pyodide_snapshot import started_python
+    from orchestrator.course.assets.pyodide import FOLDER
+    from orchestrator.course.assets.pyodide_snapshot import started_python
 
     path = started_python(FOLDER)
     return Response() if path is None else file_response(path)
 
 
 def _start_ahead() -> None:
-    from orchestrator.web.assets.pyodide import start_ahead
+    from orchestrator.course.assets.pyodide import start_ahead
 
     start_ahead()
 
 
 def sandbox_state() -> dict[str, Any]:
     """Return the content of ``sandbox.json``. ``engine`` runs searches and checks of logs."""
-    from orchestrator.web.assets.pyodide import FOLDER, pyodide_files, sandbox_json
-    from orchestrator.web.assets.pyodide_hints import why_not_used
+    from orchestrator.course.assets.pyodide import FOLDER, pyodide_files, sandbox_json
+    from orchestrator.course.assets.pyodide_hints import why_not_used
 
     state = sandbox_json()
     if state["available"]:

@@ -16,11 +16,11 @@ from typing import Final
 
 import click
 
+from orchestrator.course.assets.npm import fetch
+from orchestrator.course.manual import examples, glossary, sources
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.resources import IS_INSTALLED
-from orchestrator.web.assets.npm import fetch
 from orchestrator.web.files import PAGE
-from orchestrator.web.manual import examples, glossary, sources
 
 _MANUAL_DIR: Final = PAGE / "manual"
 _MERMAID_PACKAGE: Final = "@mermaid-js/tiny"

@@ -15,13 +15,13 @@ from typing import Any, Final
 
 import click
 
+from orchestrator.course.assets import pyodide_snapshot
+from orchestrator.course.assets.npm import DOWNLOAD_TIMEOUT_S, staged_packages
+from orchestrator.course.assets.pyodide_hints import HOW_TO_FETCH, PACKAGE
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import PROJECT
 from orchestrator.utils.signals import interruptible_once, undisturbed
 from orchestrator.utils.wrapping import print_error
-from orchestrator.web.assets import pyodide_snapshot
-from orchestrator.web.assets.npm import DOWNLOAD_TIMEOUT_S, staged_packages
-from orchestrator.web.assets.pyodide_hints import HOW_TO_FETCH, PACKAGE
 
 FOLDER: Final = PROJECT / "web" / "pyodide"
 _SUMS: Final = "SHA256SUMS"

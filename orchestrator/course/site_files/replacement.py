@@ -8,6 +8,7 @@ from collections.abc import Collection, Iterator
 from pathlib import Path
 from typing import Final
 
+from orchestrator.course.site_files.names import MARK
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented, object_in
 from orchestrator.utils.option_hints import option
@@ -18,7 +19,6 @@ from orchestrator.utils.own_files import (
     is_plain_file,
     other_entries,
 )
-from orchestrator.web.site_files.names import MARK
 
 _STAGING: Final = f"{MARK}.new"
 _ABOUT: Final = "Made by paxos-lab site, which replaces or deletes only these files."

@@ -14,7 +14,7 @@ import tempfile
 from pathlib import Path
 from typing import Final
 
-from orchestrator.web.assets.core_archive import core_zip
+from orchestrator.course.assets.core_archive import core_zip
 
 NAME: Final = "started.bin"
 """The snapshot's file name under ``pyodide/`` in URLs."""

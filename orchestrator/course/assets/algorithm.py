@@ -6,8 +6,8 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any, Final
 
+from orchestrator.course.assets.stories import variants_json
 from orchestrator.utils.resources import CODE
-from orchestrator.web.assets.stories import variants_json
 from paxos.protocol.acceptor import Acceptor
 from paxos.protocol.instance import Instance
 from paxos.protocol.learner import Learner

@@ -7,7 +7,7 @@ from typing import Any, Final
 
 from markdown_it import MarkdownIt
 
-from orchestrator.web.manual import examples
+from orchestrator.course.manual import examples
 
 TOP_PAGES: Final = {
     # Zensical would take a README.md for the front page.

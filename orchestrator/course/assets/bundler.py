@@ -15,8 +15,8 @@ import tempfile
 from pathlib import Path
 from typing import Final
 
+from orchestrator.course.assets.npm import DOWNLOAD_TIMEOUT_S, fetch
 from orchestrator.utils.errors import LabError
-from orchestrator.web.assets.npm import DOWNLOAD_TIMEOUT_S, fetch
 from orchestrator.web.files import PAGE
 
 ESBUILD_DIR: Final = PAGE / "esbuild"

@@ -6,8 +6,8 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Final
 
-from orchestrator.web.assets.npm import DOWNLOAD_TIMEOUT_S
-from orchestrator.web.assets.pyodide import FOLDER, fetch, pyodide_files, start_ahead
+from orchestrator.course.assets.npm import DOWNLOAD_TIMEOUT_S
+from orchestrator.course.assets.pyodide import FOLDER, fetch, pyodide_files, start_ahead
 
 ANNOUNCEMENT: Final = (
     "The sandbox runs on this server. Running edited code needs Pyodide, which npm is "

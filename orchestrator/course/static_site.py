@@ -24,24 +24,24 @@ from typing import Any, Final
 
 import click
 
+from orchestrator.course.assets import bundler, stories
+from orchestrator.course.assets.algorithm import algorithm_json
+from orchestrator.course.assets.core_archive import core_zip
+from orchestrator.course.assets.exercises import exercises_json
+from orchestrator.course.assets.pyodide import pyodide_files, sandbox_json
+from orchestrator.course.assets.pyodide_snapshot import NAME as STARTED
+from orchestrator.course.manual.build import write_manual
+from orchestrator.course.site_files.names import HASH_LENGTH, content_hash
+from orchestrator.course.site_files.replacement import claim, exported_files, replacing
 from orchestrator.results.run_files import is_run_file
 from orchestrator.results.whole_run import verdict_with_whole_run
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import compact, object_in
-from orchestrator.web.assets import bundler, stories
-from orchestrator.web.assets.algorithm import algorithm_json
-from orchestrator.web.assets.core_archive import core_zip
-from orchestrator.web.assets.exercises import exercises_json
-from orchestrator.web.assets.pyodide import pyodide_files, sandbox_json
-from orchestrator.web.assets.pyodide_snapshot import NAME as STARTED
 from orchestrator.web.derived import CannotMake, Derived
 from orchestrator.web.files import PAGE, PageError, code_json, find_run, list_runs, page_files
-from orchestrator.web.manual.build import write_manual
 from orchestrator.web.security import policy_of
-from orchestrator.web.site_files.names import HASH_LENGTH, content_hash
-from orchestrator.web.site_files.replacement import claim, exported_files, replacing
-from orchestrator.web.solutions import json_without_source
+from orchestrator.web.user_source import json_without_source
 from paxos.events import CATALOGUE
 from paxos.scenario.multi.protocols import page_verbs
 
