@@ -33,6 +33,7 @@ from node.state.multi.disk_swap import new_disk, restore_disk, with_replace_advi
 from node.state.outdated import allow_outdated, check_not_outdated, write_outdated_list
 from node.state.recovery import INCARNATION_LIMIT, replace_disk
 from paxos.protocol import NodeId, node_name
+from paxos.protocols import ProtocolName
 from paxos.storage import Damaged, NotFormatted, StorageError
 from paxos.storage.errors import advised
 
@@ -132,7 +133,7 @@ def _serve(arguments: list[str]) -> int:
             check_not_outdated(Path(config.identity_file), config.node, Path(config.state_dir))
         return run_event_loop(serve(config, implementation))
     except (NotFormatted, Damaged) as error:
-        if config.protocol == "multi":
+        if config.protocol == ProtocolName.MULTI:
             error.args = (with_replace_advice(advised(error), node_name(config.node)),)
         raise
 
@@ -171,12 +172,12 @@ def _cluster_parser(command: str) -> SentenceParser:
 def _add_protocol(parser: SentenceParser) -> None:
     parser.add_argument(
         "--protocol",
-        default=os.environ.get("PAXOS_PROTOCOL", "single"),
+        default=os.environ.get("PAXOS_PROTOCOL", ProtocolName.SINGLE),
         help="single (the default) or multi (PAXOS_PROTOCOL)",
     )
 
 
-def _protocol(options: Namespace) -> str:
+def _protocol(options: Namespace) -> ProtocolName:
     return _parsed("--protocol (or PAXOS_PROTOCOL)", parse_protocol, options.protocol)
 
 
@@ -267,7 +268,7 @@ def _recover(arguments: list[str]) -> int:
     options = _swap_parser("recover").parse_args(arguments)
     root, cluster, members = _disks(options)
     above = _bounded("--above", options.above, INCARNATION_LIMIT)
-    if _protocol(options) == "multi":
+    if _protocol(options) == ProtocolName.MULTI:
         raise BadConfiguration("recover is for single-decree Paxos; for Multi-Paxos, use new-disk")
     print(
         json.dumps(asdict(replace_disk(root, cluster, members, _member(options, members), above)))

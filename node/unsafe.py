@@ -18,6 +18,7 @@ from typing import Any, Final
 from node.config import BadConfiguration, Config
 from node.runtime.bad_class import BadClass
 from paxos.protocol import ROLES, Roles
+from paxos.protocols import ProtocolName
 from paxos.storage import STORAGE_OPS, StorageOps
 
 
@@ -60,7 +61,7 @@ def select_implementation(config: Config) -> NodeImplementation:
             f"{enabled[0]} is set, but this installation does not support unsafe settings: "
             "use the image built with --target unsafe"
         )
-    if config.protocol == "multi":
+    if config.protocol == ProtocolName.MULTI:
         return CORRECT  # A Multi-Paxos variant replaces the replica; see node.multi.unsafe.
     if config.unsafe_classes:
         return _load_classes(config)

@@ -43,6 +43,7 @@ from paxos.conformance import (
 from paxos.conformance.shards import conform_in_shards
 from paxos.events import Event
 from paxos.events.earlier import EARLIER_PREFIX, EARLIER_STATE
+from paxos.protocols import ProtocolName
 
 # The reasons for which a log is not replayed.
 _MIXED: Final = "the log mixes several runs that use the same event IDs"
@@ -73,7 +74,7 @@ def check_and_replay(
         LogFormatError: an event or ``run_description`` is malformed.
     """
     verdict = check_lines(events, run_description, trusted=trusted)
-    if verdict.protocol == "multi":
+    if verdict.protocol == ProtocolName.MULTI:
         return verdict.with_conformance(not_applicable())
     if verdict.members and not verdict.quorum:
         return verdict.with_conformance(_skipped(_UNKNOWN_QUORUMS))
@@ -106,7 +107,7 @@ def check_and_replay_path(*paths: str | Path) -> Verdict:
     else:
         log = load(*paths)
         verdict = check_log(log)
-    if verdict.protocol == "multi":
+    if verdict.protocol == ProtocolName.MULTI:
         return verdict.with_conformance(not_applicable())
     run = log.run
     foreign_logs = frozenset(log.foreign_logs)

@@ -6,10 +6,28 @@ the record for a name.
 
 from collections.abc import Mapping
 from dataclasses import dataclass
+from enum import StrEnum
 from typing import Final
 
 PROTOCOL_LABEL: Final = "lab.paxos.protocol"
 """The label of a node's container that names its protocol."""
+
+
+class ProtocolName(StrEnum):
+    """The value of ``--protocol``, and of ``protocol`` in arguments and files.
+
+    A member equals its text, and prints like it. Write ``str(protocol)`` into a log event or
+    a YAML file, because ``marshal`` and the YAML writer refuse a subclass of ``str``.
+    """
+
+    SINGLE = "single"
+    """Single-decree Paxos."""
+    MULTI = "multi"
+    """Multi-Paxos."""
+
+    def __repr__(self) -> str:
+        """Return the quoted text, so that a message shows the name as the user writes it."""
+        return repr(self.value)
 
 
 @dataclass(frozen=True, slots=True, eq=False, kw_only=True)
@@ -20,7 +38,7 @@ class ProtocolInfo:
     For that protocol, every attribute from ``title_prefix`` on is empty.
 
     Attributes:
-        name: the value of ``--protocol``, and of ``protocol`` in arguments and files.
+        name: the name in options, arguments and files.
         title: the name in a sentence.
         request_noun: the word for what a client sends.
         wait_step: the scenario step that waits until nodes know a decision.
@@ -36,7 +54,7 @@ class ProtocolInfo:
         json_fields: the fields that mark a run, a scenario or a report.
     """
 
-    name: str
+    name: ProtocolName
     title: str
     request_noun: str
     wait_step: str
@@ -52,7 +70,7 @@ class ProtocolInfo:
 
 
 SINGLE: Final = ProtocolInfo(
-    name="single",
+    name=ProtocolName.SINGLE,
     title="single-decree Paxos",
     request_noun="proposal",
     wait_step="learned",
@@ -67,7 +85,7 @@ SINGLE: Final = ProtocolInfo(
     json_fields={},
 )
 MULTI: Final = ProtocolInfo(
-    name="multi",
+    name=ProtocolName.MULTI,
     title="Multi-Paxos",
     request_noun="request",
     wait_step="applied",
@@ -81,7 +99,7 @@ MULTI: Final = ProtocolInfo(
     labels={PROTOCOL_LABEL: "multi"},
     json_fields={"protocol": "multi"},
 )
-PROTOCOL_NAMES: Final = (SINGLE.name, MULTI.name)
+PROTOCOL_NAMES: Final = tuple(ProtocolName)
 
 
 def protocol_info(name: str) -> ProtocolInfo:

@@ -4,13 +4,16 @@ from dataclasses import replace
 
 from paxos.explorer import ProtocolUnderTest
 from paxos.protocol import Settings
+from paxos.protocols import ProtocolName
 from paxos.simulator.implementation import CORRECT, Implementation
 from paxos.simulator.multi.world import MultiImplementation
 from paxos.variants import UnknownVariant, load
 from paxos.variants.multi import VARIANTS as _MULTI_VARIANTS
 
 
-def implementation_of(variant: str | None, *, protocol: str = "single") -> Implementation:
+def implementation_of(
+    variant: str | None, *, protocol: ProtocolName = ProtocolName.SINGLE
+) -> Implementation:
     """Return the named broken variant of a protocol, or the correct protocol for ``None``.
 
     Raises:
@@ -18,7 +21,7 @@ def implementation_of(variant: str | None, *, protocol: str = "single") -> Imple
     """
     if variant is None:
         return CORRECT
-    if protocol == "multi":
+    if protocol == ProtocolName.MULTI:
         if variant not in _MULTI_VARIANTS:
             names = ", ".join(_MULTI_VARIANTS)
             raise UnknownVariant(f"Multi-Paxos has no variant {variant!r}; choose from: {names}")

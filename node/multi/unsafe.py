@@ -9,12 +9,13 @@ import importlib.util
 
 from node.config import BadConfiguration, Config
 from paxos.multi_protocol.replica import Replica
+from paxos.protocols import ProtocolName
 
 
 def select_replica(config: Config) -> type[Replica]:
     """Return the Multi-Paxos replica that the settings select, or raise ``BadConfiguration``."""
     name = config.unsafe_variant
-    if config.protocol != "multi" or not name:
+    if config.protocol != ProtocolName.MULTI or not name:
         return Replica
     variants = importlib.import_module("paxos.variants.multi").VARIANTS
     if name not in variants:

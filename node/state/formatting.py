@@ -13,6 +13,7 @@ from node.state.inspection import Health, Survey, read_steadily, survey
 from node.state.start_records import delete_records
 from paxos.multi_protocol.records import Pairs, recover
 from paxos.protocol import NodeId, node_name
+from paxos.protocols import ProtocolName
 from paxos.recorder import stored_fields
 from paxos.storage import (
     ForeignDirectory,
@@ -56,7 +57,7 @@ def format_one(
     members: tuple[NodeId, ...],
     identity: str = "",
     *,
-    protocol: str = "single",
+    protocol: ProtocolName = ProtocolName.SINGLE,
 ) -> None:
     """Format one state directory. The default identity derives from ``cluster`` and ``members``.
 
@@ -68,7 +69,11 @@ def format_one(
 
 
 def make_ready(
-    root: Path, cluster: str, members: tuple[NodeId, ...], *, protocol: str = "single"
+    root: Path,
+    cluster: str,
+    members: tuple[NodeId, ...],
+    *,
+    protocol: ProtocolName = ProtocolName.SINGLE,
 ) -> Survey:
     """Format a new cluster or finish an interrupted format, and return the survey.
 
@@ -95,7 +100,11 @@ def make_ready(
 
 
 def format_all(
-    root: Path, cluster: str, members: tuple[NodeId, ...], *, protocol: str = "single"
+    root: Path,
+    cluster: str,
+    members: tuple[NodeId, ...],
+    *,
+    protocol: ProtocolName = ProtocolName.SINGLE,
 ) -> bool:
     """Format like :func:`make_ready`, but require every disk to be healthy.
 
@@ -130,7 +139,7 @@ def format_all(
 
 
 def _format(
-    root: Path, cluster: str, members: tuple[NodeId, ...], protocol: str
+    root: Path, cluster: str, members: tuple[NodeId, ...], protocol: ProtocolName
 ) -> tuple[Survey, bool]:
     """Format in two phases. Return the resulting survey, and whether anything was done.
 
@@ -187,7 +196,7 @@ def read_directory(folder: Path) -> dict[str, Any]:
             "bytes": disk.torn.byte_count,
         },
         "instances": [stored_fields(number, stored) for number, stored in disk.instances.items()],
-        **(_multi_fields(disk) if disk.protocol == "multi" else {}),
+        **(_multi_fields(disk) if disk.protocol == ProtocolName.MULTI else {}),
     }
 
 
@@ -201,7 +210,7 @@ def _multi_fields(recovered: Recovered) -> dict[str, Any]:
     )
     votes = (*(checkpoint.accepted if checkpoint else ()), *later)
     return {
-        "protocol": recovered.protocol,
+        "protocol": str(recovered.protocol),
         "disk": recovered.disk,
         "epoch": recovered.epoch,
         "checkpoint": None

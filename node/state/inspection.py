@@ -21,7 +21,7 @@ from node.state.multi.voting_disks import Claim, spares_among, unnamed_among, vo
 from node.state.start_records import StartRecord, keep_record, missed_starts, read_records
 from paxos import storage
 from paxos.protocol import NodeId, majority, node_name
-from paxos.protocols import protocol_info
+from paxos.protocols import ProtocolName, protocol_info
 from paxos.storage.errors import StrayFile
 from paxos.storage.format import FormatRecord
 from paxos.storage.formatting import read_prepared
@@ -113,7 +113,7 @@ def survey(
     cluster: str,
     members: tuple[NodeId, ...],
     *,
-    protocol: str = "single",
+    protocol: ProtocolName = ProtocolName.SINGLE,
     keeps_records: bool = False,
 ) -> Survey:
     """Read ``root/n1``, ``root/n2``, … one at a time, without changing their state.
@@ -143,7 +143,7 @@ def survey(
             findings[index] = replace(finding, health=Health.FOREIGN, reason=reason, votes=False)
             claims.pop(finding.node_id, None)
             incarnations.pop(finding.node_id, None)
-    if protocol == "multi":
+    if protocol == ProtocolName.MULTI:
         voters = voters_among(claims)
         findings = [replace(disk, votes=disk.node_id in voters) for disk in findings]
         without_vote = unnamed_among(claims)
@@ -192,7 +192,7 @@ def read_steadily(files: RealFiles) -> storage.Recovered:
 def _inspect(
     folder: Path,
     owner: tuple[str, NodeId, tuple[NodeId, ...]],
-    protocol: str,
+    protocol: ProtocolName,
     claims: dict[NodeId, Claim],
     incarnations: dict[NodeId, int],
     denied: list[NodeId],
@@ -232,7 +232,7 @@ def _inspect(
         return Finding(node_id, Health.UNWRITABLE, "its disk is not writable", disk.identity)
     if _is_full(folder):
         return Finding(node_id, Health.UNWRITABLE, "its disk is full", disk.identity)
-    if protocol == "multi":
+    if protocol == ProtocolName.MULTI:
         claims[node_id] = Claim.of(disk)
     incarnations[node_id] = disk.incarnation
     return Finding(node_id, Health.SOUND, "", disk.identity, disk.votes)

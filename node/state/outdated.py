@@ -14,6 +14,7 @@ from node.state.identity_file import replace_text
 from node.state.inspection import Health, Survey, read_steadily, survey
 from node.state.start_records import delete_records, recorded_incarnation
 from paxos.protocol import NodeId, node_name
+from paxos.protocols import ProtocolName
 from paxos.storage import StorageError, StorageFailed
 
 _LIST_NAME: Final = "outdated-disks"
@@ -60,7 +61,7 @@ def check_not_outdated(identity_file: Path, node: NodeId, folder: Path) -> None:
 
 
 def allow_outdated(
-    root: Path, cluster: str, members: tuple[NodeId, ...], *, protocol: str
+    root: Path, cluster: str, members: tuple[NodeId, ...], *, protocol: ProtocolName
 ) -> list[NodeId]:
     """Delete the records that show disks to be outdated, and return those disks' nodes. Unsafe.
 

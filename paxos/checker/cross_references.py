@@ -13,6 +13,7 @@ from typing import Any, Final
 from paxos.checker.order.keys import Key, key_of, parse_event_id
 from paxos.events import Event, event_id_of, logged_value
 from paxos.events.messages import FIELDS
+from paxos.worlds import WorldName
 
 _SENT: Final[Mapping[str, tuple[str, tuple[str, ...]]]] = {
     "propose_received": ("propose_invoked", ("value",)),
@@ -27,7 +28,7 @@ _SENT: Final[Mapping[str, tuple[str, tuple[str, ...]]]] = {
 # Maps each world (backend) in which all events share one clock to how far that clock may jump
 # back during a run. Docker is not listed, because containers may have a different clock from the
 # orchestrator.
-_CLOCK_SLACK_NS: Final = {"sim": 0, "local": 1_000_000_000}
+_CLOCK_SLACK_NS: Final[dict[str, int]] = {WorldName.SIM: 0, WorldName.LOCAL: 1_000_000_000}
 _MIN_BAD_REFERENCES: Final = 2
 
 

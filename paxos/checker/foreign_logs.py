@@ -21,8 +21,9 @@ from paxos.checker.cross_references import compare_references
 from paxos.checker.input.sources import GZ, MERGED, NODE_FILE, plain_name, raw_lines
 from paxos.checker.log import ORCHESTRATOR, Log, Span
 from paxos.checker.order.keys import Key, event_id_at, incarnation_of, key_at
-from paxos.checker.run_description import RUN_JSON, SIMULATED, STARTED, Piece, logged_ends
+from paxos.checker.run_description import RUN_JSON, STARTED, Piece, logged_ends
 from paxos.events import Event, event_id_of
+from paxos.worlds import WorldName
 
 
 @dataclass(slots=True)
@@ -167,7 +168,7 @@ class _Comparison:
             if node_ranges and node in self._origins.first_files
         ]
         # In the simulator, no event follows the recorded ends.
-        is_exact = log.run.world == SIMULATED and bool(closed_ranges)
+        is_exact = log.run.world == WorldName.SIM and bool(closed_ranges)
         foreign = {}
         ending_early = {}
         unexpected_ends = self._unexpected_ends

@@ -17,12 +17,12 @@ from paxos.checker.order.keys import TOO_LARGE, Key, event_id_at, key_at
 from paxos.events import Event, LogFormatError, event_id_of, node_key, problems
 from paxos.events.election import OtherElection, recorded_election
 from paxos.events.quorums import recorded_sizes
+from paxos.protocols import ProtocolName
+from paxos.worlds import WorldName
 
 RUN_JSON: Final = "run.json"
 STARTED: Final = "run_started"
 CLOSED: Final = "log_closed"
-
-SIMULATED: Final = "sim"
 
 _MAX_MEMBERS: Final = 1_000
 
@@ -63,7 +63,8 @@ class Run:
     """The description of a run, as in ``run.json``.
 
     Attributes:
-        run, scenario, title, world: what was run, and where.
+        run, scenario, title: what was run.
+        world: where it ran. Another program's log may give any text, so this is no ``WorldName``.
         instances: the run's instance numbers, by their names in the scenario.
         pieces: the ranges of each node's log that belong to the run.
         settings: each node's settings at the start. The rules use only ``votes``.
@@ -72,7 +73,7 @@ class Run:
             each node has one piece, which gives the beginning of its log and has no end.
         previous_part: the run that this one continues, if a long live run was split.
         next_part: the run that continues this one.
-        protocol: ``single`` for single-decree Paxos, or ``multi`` for Multi-Paxos.
+        protocol: Multi-Paxos if the description says so, and single-decree Paxos otherwise.
         quorums: the quorum sizes of phase 1 and phase 2; ``None`` for majorities, and zeros if
             the description has invalid ones.
         election: the Multi-Paxos election that the nodes ran, unless it is the current one.
@@ -89,7 +90,7 @@ class Run:
     variant: str | None = None
     boundaries: RunBoundaries | None = None
     previous_part: str = ""
-    protocol: str = field(default="single", repr=False)
+    protocol: ProtocolName = field(default=ProtocolName.SINGLE, repr=False)
     quorums: tuple[int, int] | None = field(default=None, repr=False, kw_only=True)
     election: OtherElection | None = field(default=None, repr=False, kw_only=True)
     next_part: str = field(default="", repr=False, kw_only=True)
@@ -119,7 +120,7 @@ class Run:
         # In the simulator, ``run_started`` names the run without the date that is in the name of
         # its directory, so the names are not compared.
         if self.world != started["world"] or (
-            self.world != SIMULATED and self.run != started["run"]
+            self.world != WorldName.SIM and self.run != started["run"]
         ):
             return (
                 f"{where} starts {started['run']!r:.80}, but {RUN_JSON} describes {self.run!r:.80}"
@@ -164,6 +165,7 @@ class Run:
             if not isinstance(node, str) or not node_key(node):
                 raise ValueError(f"{node!r:.80} is not a node name")
         variant = description.get("variant")
+        is_multi = description.get("protocol") == ProtocolName.MULTI
         return cls(
             run=str(description.get("run", "")),
             scenario=str(description.get("scenario", "")),
@@ -178,7 +180,7 @@ class Run:
             variant=None if variant is None else str(variant),
             previous_part=str(description.get("previous_part") or ""),
             next_part=str(description.get("next_part") or ""),
-            protocol=str(description.get("protocol", "single")),
+            protocol=ProtocolName.MULTI if is_multi else ProtocolName.SINGLE,
             quorums=recorded_sizes(description),
             election=recorded_election(description),
         )

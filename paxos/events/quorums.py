@@ -3,6 +3,8 @@
 from collections.abc import Mapping
 from typing import Any, Final
 
+from paxos.protocols import ProtocolName
+
 UNKNOWN_SIZES: Final = (0, 0)
 """The sizes of a run whose log gives invalid or contradictory ones."""
 
@@ -22,7 +24,8 @@ def recorded_sizes(source: Mapping[str, Any]) -> tuple[int, int] | None:
         return None
     sizes = source["quorums"]
     count = len(source["members"])
-    if source.get("protocol") == "multi" or not isinstance(sizes, list) or len(sizes) != 2:
+    is_multi = source.get("protocol") == ProtocolName.MULTI
+    if is_multi or not isinstance(sizes, list) or len(sizes) != 2:
         return UNKNOWN_SIZES
     is_valid = all(type(size) is int and 1 <= size <= count for size in sizes)
     return (sizes[0], sizes[1]) if is_valid else UNKNOWN_SIZES

@@ -8,6 +8,7 @@ from typing import Final, SupportsIndex
 
 from paxos.multi_protocol.context import ScaledSlotCount, Settings
 from paxos.multi_protocol.replica import Replica
+from paxos.protocols import ProtocolName
 from paxos.storage.format import FormatRecord, original_format
 from paxos.variants import multi as broken
 
@@ -59,7 +60,7 @@ def format_record_of(node: int, node_count: int, cluster: str) -> FormatRecord:
     check_node(node, members := members_of(node_count))
     if type(cluster) is not str:
         raise ValueError(f"the cluster's name must be text, not {cluster!r:.40}")
-    return original_format(cluster, node, members, "", "multi")
+    return original_format(cluster, node, members, "", ProtocolName.MULTI)
 
 
 def format_record_of_added_node(node: int, founder_count: int, cluster: str) -> FormatRecord:

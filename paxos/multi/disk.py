@@ -15,6 +15,7 @@ from paxos.multi.records import decode_record, encode_record, on_disk, origin_of
 from paxos.multi.rejoin import JOIN_PREFIX, replacement_name
 from paxos.multi_protocol.records import ORIGINAL_DISK, Checkpoint, recover
 from paxos.protocol import AcceptorRecord, RoundRecord
+from paxos.protocols import ProtocolName
 from paxos.storage import (
     Damaged,
     ForeignDirectory,
@@ -231,7 +232,7 @@ class Disk:
                 owner.node_id,
                 owner.members,
                 identity=owner.identity,
-                protocol="multi",
+                protocol=ProtocolName.MULTI,
             )
         except ForeignDirectory as error:
             stored = read_storage(self._files)

@@ -24,6 +24,7 @@ from paxos.multi_protocol.learner import Learner
 from paxos.multi_protocol.marker import marked_values
 from paxos.multi_protocol.records import ORIGINAL_DISK, Checkpoint, recover
 from paxos.protocol import Ballot, Proposal
+from paxos.protocols import ProtocolName
 from paxos.storage import ForeignDirectory, NotFormatted, Recovered, StorageError
 from paxos.storage.format import FormatRecord
 from paxos.storage.recovery import located, read_disk
@@ -60,7 +61,7 @@ class Survivor:
                     files.lock()
                     if segment_indexes(files.names()):
                         disk = read_disk(files)
-                        if disk.format and disk.recovered.protocol == "multi":
+                        if disk.format and disk.recovered.protocol == ProtocolName.MULTI:
                             return cls._of(folder, files, disk.format, disk.recovered)
         except StorageError as error:
             reword(error, if_damaged=_LEAVE_IT_OUT)

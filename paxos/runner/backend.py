@@ -27,6 +27,7 @@ from paxos.scenario.multi.actions import (
     Retry,
     Workload,
 )
+from paxos.worlds import WorldName
 
 MS: Final = 1_000_000
 SECOND: Final = 1_000_000_000
@@ -117,6 +118,7 @@ class Backend(ABC):
     """A cluster for the duration of one run.
 
     Attributes:
+        name: the world in which the nodes run.
         instances: the instance number for each of the script's instance names.
         absent: the members that take no part in the run.
         errors: the exception types for a failed action. The runner raises the first type itself.
@@ -126,7 +128,7 @@ class Backend(ABC):
         multi: the interfaces for Multi-Paxos, or ``None`` if the nodes run single-decree Paxos.
     """
 
-    name: str
+    name: WorldName
     members: tuple[str, ...]
     instances: Mapping[str, int]
     absent: tuple[str, ...] = ()

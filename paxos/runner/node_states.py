@@ -15,6 +15,7 @@ from paxos.runner.faults import Faults
 from paxos.scenario import model as do
 from paxos.scenario.verb import DOWN, PAUSED, RUNNING
 from paxos.scenario.verbs import verb_of
+from paxos.worlds import REAL_WORLDS
 
 NodeStep = do.Command | do.Failpoint | do.DiskFault | do.Refuses
 
@@ -50,8 +51,6 @@ _MEANINGS: Final = {
     "refuses": (Meaning.REFUSED, Meaning.REFUSED, Meaning.ACTS),
 }
 """The meaning of each step or disk fault in each of ``_STATES``."""
-
-_REAL_WORLDS: Final = frozenset({"local", "docker"})
 
 
 def name_of(step: NodeStep) -> str:
@@ -107,7 +106,7 @@ def _check_possible(backend: Backend, step: NodeStep, node: str, state: str) -> 
     name = name_of(step)
     what = f"the disk fault {name}" if isinstance(step, do.DiskFault) else f"`{name}`"
     meaning = meaning_of(step, state)
-    if meaning is Meaning.SIMULATOR_ONLY and backend.name in _REAL_WORLDS:
+    if meaning is Meaning.SIMULATOR_ONLY and backend.name in REAL_WORLDS:
         raise NotPossible(
             f"{node} is paused, and a real node must be running to carry out {what}; "
             "resume it first, or run the scenario in the simulator"

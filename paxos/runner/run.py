@@ -7,7 +7,7 @@ from typing import Any
 
 from paxos.events.election import OtherElection
 from paxos.events.quorums import sizes_field
-from paxos.protocols import MULTI
+from paxos.protocols import ProtocolName
 from paxos.runner.backend import MS, Backend, Position
 from paxos.runner.errors import StepFailed
 from paxos.runner.multi.leader import await_logged_election
@@ -54,13 +54,13 @@ class Player:
         backend = self._backend
         name, title, predict = heading
         if backend.multi is not None:
-            extra_fields["protocol"] = MULTI.name
+            extra_fields["protocol"] = ProtocolName.MULTI.value
         backend.write(
             "run_started",
             run=run,
             scenario=name,
             title=title,
-            world=backend.name,
+            world=str(backend.name),
             members=list(backend.members),
             instances=dict(backend.instances),
             predict=predict,

@@ -6,8 +6,9 @@ from typing import Any, Final
 from paxos.events import Event
 from paxos.events.election import OtherElection, election_field
 from paxos.events.quorums import sizes_field
-from paxos.protocols import SINGLE, protocol_info
+from paxos.protocols import ProtocolName, protocol_info
 from paxos.version import VERSION
+from paxos.worlds import WorldName
 
 SCHEMA_VERSION: Final = 1
 
@@ -19,13 +20,13 @@ def run_table(
     run: str,
     scenario: str,
     title: str,
-    world: str,
+    world: WorldName,
     members: Iterable[str],
     instances: Mapping[str, int],
     pieces: _Pieces,
     settings: Mapping[str, Mapping[str, Any]],
     variant: str | None,
-    protocol: str,
+    protocol: ProtocolName,
     guests: Iterable[str] = (),
     quorums: tuple[int, int] | None = None,
     election: OtherElection | None = None,
@@ -37,7 +38,7 @@ def run_table(
         "run": run,
         "scenario": scenario,
         "title": title,
-        "world": world,
+        "world": str(world),
         "members": list(members),
         "guests": list(guests),
         # Copy, because a live run's checker reads these while its controller writes them.
@@ -53,11 +54,12 @@ def run_table(
 
 def table_from_event(started: Event, pieces: _Pieces) -> dict[str, Any]:
     """Return the content of ``run.json`` for a run without guests, from its ``run_started``."""
-    names = ("run", "scenario", "title", "world", "members", "instances", "settings")
+    names = ("run", "scenario", "title", "members", "instances", "settings")
     return run_table(
         **{name: started[name] for name in names},
+        world=WorldName(started["world"]),
         pieces=pieces,
         variant=started.get("variant"),
-        protocol=started.get("protocol", SINGLE.name),
+        protocol=ProtocolName(started.get("protocol", ProtocolName.SINGLE)),
         quorums=started.get("quorums"),
     )

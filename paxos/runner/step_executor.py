@@ -37,6 +37,7 @@ from paxos.scenario.multi.actions import (
 from paxos.scenario.multi.leader import targets_leader, with_leader
 from paxos.scenario.verb import RUNNING
 from paxos.scenario.verbs import verb_of
+from paxos.worlds import REAL_WORLDS
 
 
 class StepExecutor:
@@ -266,7 +267,7 @@ class StepExecutor:
 
         def is_settled(events: IndexedEvents) -> bool:
             # A simulated run waits in any case, because that is free and its log must not change.
-            if learned.value is not None and self.backend.name in {"local", "docker"}:
+            if learned.value is not None and self.backend.name in REAL_WORLDS:
                 for node, value in learners(events, instances[0]).items():
                     if node in required_nodes and value != learned.value:
                         raise StepFailed(f"{node} has learned {value}, not {learned.value}")

@@ -12,7 +12,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any, Final
 
 from paxos.events.quorums import sizes_field
-from paxos.protocols import MULTI
+from paxos.protocols import ProtocolName
 from paxos.sandbox.background import BackgroundAction, in_background
 from paxos.sandbox.play import Play
 from paxos.sandbox.recipe import Recipe, Stories
@@ -20,7 +20,7 @@ from paxos.scenario import VERSION
 from paxos.scenario import model as do
 from paxos.scenario.file import NODE_COUNTS
 from paxos.scenario.multi.actions import Applied
-from paxos.simulator.player import WORLD
+from paxos.worlds import WorldName
 
 _WAITING_ACTIONS: Final = (do.Wait, do.Await, do.Learned, do.Exits, Applied)
 """Steps that only wait. If interrupted, such a step is exported as a wait for the last event."""
@@ -76,7 +76,7 @@ def as_scenario(
 def _head(play: Play, story: Mapping[str, Any]) -> dict[str, Any]:
     """Return the fields that describe the run and its cluster."""
     recipe = play.recipe
-    is_multi = recipe.protocol == MULTI.name
+    is_multi = recipe.protocol == ProtocolName.MULTI
     data: dict[str, Any] = {
         "version": VERSION,
         "title": f"{play.title}, continued in the sandbox" if story else play.title,
@@ -84,7 +84,11 @@ def _head(play: Play, story: Mapping[str, Any]) -> dict[str, Any]:
         **({"predict": story["predict"]} if "predict" in story else {}),
         **_run_fields(recipe),
         **sizes_field(recipe.implementation.roles.quorums),
-        **({"protocol": MULTI.name} if is_multi else {"instances": list(recipe.instances)}),
+        **(
+            {"protocol": ProtocolName.MULTI.value}
+            if is_multi
+            else {"instances": list(recipe.instances)}
+        ),
     }
     if story.get("pre_vote") is False:
         data["pre_vote"] = False
@@ -98,7 +102,12 @@ def _head(play: Play, story: Mapping[str, Any]) -> dict[str, Any]:
 def _run_fields(recipe: Recipe) -> dict[str, Any]:
     """Return the fields that select the recipe's run among all runs of a scenario."""
     release = {} if recipe.release is None else {"release": recipe.release}
-    return {**release, "world": WORLD, "seed": recipe.seed, "nodes": recipe.node_count}
+    return {
+        **release,
+        "world": WorldName.SIM.value,
+        "seed": recipe.seed,
+        "nodes": recipe.node_count,
+    }
 
 
 def _variant_fields(recipe: Recipe, violated: str | None) -> dict[str, str]:

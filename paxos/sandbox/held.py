@@ -4,7 +4,7 @@ from typing import Any
 
 from paxos.events.messages import MARKS
 from paxos.protocol import Promise, Received, node_name
-from paxos.protocols import MULTI
+from paxos.protocols import ProtocolName
 from paxos.recorder import carried_by
 from paxos.sandbox.play import Play
 from paxos.simulator.gate import Held
@@ -98,7 +98,11 @@ def _held(play: Play, held: Held, names: dict[int, str]) -> dict[str, Any]:
         "from": source,
         "to": to,
         "instance": names.get(filtered_message.instance),
-        **({"slot": filtered_message.instance} if play.recipe.protocol == MULTI.name else {}),
+        **(
+            {"slot": filtered_message.instance}
+            if play.recipe.protocol == ProtocolName.MULTI
+            else {}
+        ),
         **dict.fromkeys(MARKS),
         "rule": rule,
         "step": {

@@ -11,7 +11,7 @@ from paxos.events import Event, LogFormatError, decode, encode
 from paxos.runner.run_table import run_table
 from paxos.sandbox.play import Play
 from paxos.sandbox.recipe import SandboxError
-from paxos.simulator.player import WORLD
+from paxos.worlds import WorldName
 
 _ORCHESTRATOR = "orchestrator"
 
@@ -34,7 +34,7 @@ def table_of(play: Play) -> dict[str, Any]:
         run=play.run_name,
         scenario=play.name,
         title=play.title,
-        world=WORLD,
+        world=WorldName.SIM,
         members=play.recipe.members,
         instances=play.instances,
         pieces=log_ranges,

@@ -11,7 +11,7 @@ from typing import Final
 
 from paxos.events.rules import OWN_CLASSES
 from paxos.protocol import Roles
-from paxos.protocols import SINGLE
+from paxos.protocols import ProtocolName
 from paxos.simulator.implementation import Implementation
 from paxos.variant_lookup import implementation_of
 
@@ -28,9 +28,11 @@ def using_roles(roles: Roles) -> Iterator[None]:
         _ROLES.reset(token)
 
 
-def implementation_named(variant: str | None, protocol: str = SINGLE.name) -> Implementation:
+def implementation_named(
+    variant: str | None, protocol: ProtocolName = ProtocolName.SINGLE
+) -> Implementation:
     """Return the student's roles if they are loaded and meant, or else what ``implementation_of`` does."""
     roles = _ROLES.get()
-    if roles is not None and (variant, protocol) == (OWN_CLASSES, SINGLE.name):
+    if roles is not None and (variant, protocol) == (OWN_CLASSES, ProtocolName.SINGLE):
         return Implementation(roles, name=OWN_CLASSES)
     return implementation_of(variant, protocol=protocol)

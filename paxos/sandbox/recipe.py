@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, Final
 
-from paxos.protocols import MULTI, PROTOCOL_NAMES, SINGLE, protocol_info
+from paxos.protocols import PROTOCOL_NAMES, ProtocolName, protocol_info
 from paxos.quorums import NOT_WITH_VARIANT
 from paxos.runner.script import AtEvent, TimedCommand, number_instances, rows_of
 from paxos.sandbox.background import BackgroundAction, in_background
@@ -137,7 +137,7 @@ class Recipe:
     implementation: Implementation = CORRECT
     most_lines: int = DEFAULT_LINES
     most_ms: int = DEFAULT_MS
-    protocol: str = field(default=SINGLE.name, kw_only=True)
+    protocol: ProtocolName = field(default=ProtocolName.SINGLE, kw_only=True)
     release: str | None = field(default=None, kw_only=True)
     title: str | None = field(default=None, kw_only=True)
     name: str | None = field(default=None, kw_only=True)
@@ -278,9 +278,9 @@ def _read(node: DataNode, stories: Stories) -> Recipe:
     written_protocol = (
         None
         if fields.data.get("protocol") is None
-        else fields["protocol"].text(among=PROTOCOL_NAMES)
+        else ProtocolName(fields["protocol"].text(among=PROTOCOL_NAMES))
     )
-    protocol = written_protocol or SINGLE.name
+    protocol = written_protocol or ProtocolName.SINGLE
     instances: tuple[str, ...] = ()
     if story is None and not protocol_info(protocol).has_instances:
         if fields.data.get("instances"):
@@ -378,7 +378,7 @@ def _release(fields: Fields) -> str | None:
 def _settings(fields: Fields, names: Names) -> tuple[tuple[str, Any], ...]:
     if not fields.data.get("settings"):
         return ()
-    if names.protocol == MULTI.name:
+    if names.protocol == ProtocolName.MULTI:
         return tuple(multi_fields.SETTINGS.read(fields["settings"], names))
     return read_settings(fields["settings"])
 
@@ -406,7 +406,7 @@ def _story(node: DataNode, name: str, stories: Stories) -> Scenario:
         raise node.error(f"{name} cannot be read: {error}") from error
 
 
-def _implementation(fields: Fields, variant: str | None, protocol: str) -> Implementation:
+def _implementation(fields: Fields, variant: str | None, protocol: ProtocolName) -> Implementation:
     try:
         return implementation_named(variant, protocol)
     except UnknownVariant as error:
@@ -528,7 +528,7 @@ def _takes_over(node: DataNode, after: int, names: Names, *, ends_story: bool) -
 
 
 def _hands_back(node: DataNode, after: int, names: Names) -> RecipeCommand:
-    if names.protocol != MULTI.name:
+    if names.protocol != ProtocolName.MULTI:
         raise node.error("only a Multi-Paxos run can return to automatic delivery")
     if node.fields(AUTOMATIC.name)[AUTOMATIC.name].data is not True:
         raise node.error(f"write it as `{AUTOMATIC.name}: true`")
@@ -538,6 +538,6 @@ def _hands_back(node: DataNode, after: int, names: Names) -> RecipeCommand:
 
 
 def _on_message(node: DataNode, verb: str, names: Names) -> OnMessage:
-    if names.manual and (names.protocol, verb) != (MULTI.name, "drop_message"):
+    if names.manual and (names.protocol, verb) != (ProtocolName.MULTI, "drop_message"):
         raise node.error(f"{verb} is not available with manual delivery; use deliver")
     return OnMessage(verb, **verbs.VERBS[verb].read(node.fields(verb)[verb], names))

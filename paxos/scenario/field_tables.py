@@ -7,7 +7,7 @@ A :class:`Shape` is the type of a field's value.
 from collections.abc import Iterable, Iterator
 from typing import Final
 
-from paxos.protocols import MULTI
+from paxos.protocols import ProtocolName
 from paxos.scenario import contents, patterns, steps
 from paxos.scenario.file import EXPECTATION, FILE, MULTI_EXPECTATION, MUST_HAPPEN
 from paxos.scenario.multi import fields as multi_fields
@@ -103,7 +103,7 @@ def _multi_paragraphs(shared: SharedRows) -> Iterator[str]:
     for verb in MULTI_VERBS.values():
         yield from _action_section(verb, shared)
     for name in ("deliver", "fire"):
-        yield from _action_section(verbs_of(MULTI.name)[name], shared, " in Multi-Paxos")
+        yield from _action_section(verbs_of(ProtocolName.MULTI)[name], shared, " in Multi-Paxos")
     yield from _expectation_section("Multi-Paxos expectations", MULTI_EXPECTATION)
 
 

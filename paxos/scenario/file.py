@@ -7,7 +7,7 @@ from typing import Final
 
 from paxos.events.multi.rules import LOG_RULES
 from paxos.events.rules import RULEBOOK
-from paxos.protocols import PROTOCOL_NAMES, SINGLE
+from paxos.protocols import ProtocolName
 from paxos.quorums import NOT_WITH_MULTI, NOT_WITH_VARIANT, problem_with
 from paxos.scenario import contents, end_state, shapes
 from paxos.scenario import model as do
@@ -18,6 +18,7 @@ from paxos.scenario.reading import DataNode, Fields, Names
 from paxos.scenario.references import OPERATION, ROW
 from paxos.scenario.shapes import BOOLEAN, NUMBER, TEXT, Field, choice, listed, record, several
 from paxos.scenario.steps import STEPS
+from paxos.worlds import WorldName
 
 NODE_COUNTS = (3, 4, 5, 7, 9)
 """The supported cluster sizes. 4 shows the drawback of even sizes, and has no Docker set-up."""
@@ -81,7 +82,7 @@ def _check_file(fields: Fields) -> None:
 
 
 def _quorums(node: DataNode, names: Names) -> tuple[int, ...]:
-    if names.protocol != SINGLE.name:
+    if names.protocol != ProtocolName.SINGLE:
         raise node.error(NOT_WITH_MULTI)
     match = re.match(_SIZES_AS_TEXT, node.data) if isinstance(node.data, str) else None
     sizes = tuple(map(int, match.groups())) if match else ()
@@ -204,9 +205,9 @@ QUORUMS: Final = Field(
 )
 _PROTOCOL: Final = Field(
     "protocol",
-    choice(PROTOCOL_NAMES),
+    shapes.member_of(ProtocolName),
     "single for single-decree Paxos (the default), or multi for Multi-Paxos.",
-    SINGLE.name,
+    ProtocolName.SINGLE,
 )
 _RELEASE: Final = Field(
     "release",
@@ -223,7 +224,7 @@ _PRE_VOTE: Final = Field(
     None,
 )
 _WORLD: Final = Field(
-    "world", choice(("docker", "local", "sim")), "The default of `--world` for this file.", None
+    "world", shapes.member_of(WorldName), "The default of `--world` for this file.", None
 )
 _SEED: Final = Field(
     "seed",

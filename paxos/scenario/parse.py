@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from contextlib import suppress
 from typing import Any, Final
 
-from paxos.protocols import MULTI, protocol_info
+from paxos.protocols import ProtocolName, protocol_info
 from paxos.quorums import overlap_warning
 from paxos.scenario import model as do
 from paxos.scenario import shapes
@@ -24,6 +24,7 @@ from paxos.scenario.multi.replies import describe_reply
 from paxos.scenario.reading import DataNode, Errors, Names, ScenarioError
 from paxos.scenario.references import FileNames
 from paxos.scenario.shapes import Field
+from paxos.worlds import WorldName
 
 _FLAGS_IN_NOTICE: Final = re.compile(r"(?:Run|Play) it with --world sim --seed ([0-9]{1,100})\b")
 """Scenarios exported before 2.0.0 give their world and seed only in this sentence of ``notice``."""
@@ -48,13 +49,13 @@ def parse(name: str, data: object) -> Scenario:
         ScenarioError: the first mistake and its location. ``others`` lists the rest.
     """
     names = _declared_names(DataNode(data))
-    file_format = MULTI_FILE if names.protocol == MULTI.name else FILE
+    file_format = MULTI_FILE if names.protocol == ProtocolName.MULTI else FILE
     values = {"instances": (), **file_format.read(DataNode(data), names)}
     del values["version"]
     values["expectations"] = tuple(_expectation(entry, names) for entry in values["expectations"])
     flags = _FLAGS_IN_NOTICE.match(values["notice"])
     if flags and values["world"] is None and values["seed"] is None:
-        values.update(world="sim", seed=int(flags[1]))
+        values.update(world=WorldName.SIM, seed=int(flags[1]))
     sizes = values["quorums"]
     breaks = values["breaks"]
     quorums_may_be_disjoint = overlap_warning(sizes, min(values["node_counts"]))
@@ -103,7 +104,7 @@ def _declared_names(document: DataNode) -> FileNames:
 
 def _expectation(values: shapes.Values, names: Names) -> do.Expectation:
     expected: do.Expected
-    if names.protocol == MULTI.name:
+    if names.protocol == ProtocolName.MULTI:
         expected = do.Voters(values["voters"]) if values["voters"] else Reply(**values["answer"])
     else:
         (expected,) = (kind(**values[name]) for name, kind in _KINDS.items() if values[name])

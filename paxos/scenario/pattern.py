@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from paxos.events import Event, LogFormatError, ballot_key
+from paxos.protocols import ProtocolName
 
 Bindings = Mapping[str, Any]
 """The values of the ``$name`` variables that matched events have set."""
@@ -107,7 +108,7 @@ class IndexedEvents:
             instance = event.get("instance")
             if instance is None or instance in self.numbers or self._keeps_all:
                 if event["event"] == "run_started":
-                    self._keeps_all = event.get("protocol") == "multi"
+                    self._keeps_all = event.get("protocol") == ProtocolName.MULTI
                 self._by_event.setdefault(event["event"], []).append(len(self.all))
                 self.all.append(event)
 

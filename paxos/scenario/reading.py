@@ -11,7 +11,7 @@ from difflib import get_close_matches
 from typing import Any, Final
 
 from paxos.limits import MAX_ERROR_COUNT
-from paxos.protocols import MULTI
+from paxos.protocols import ProtocolName
 from paxos.scenario.multi.actions import LEADER, LEADER_VERBS
 
 Path = tuple[str | int, ...]
@@ -301,13 +301,13 @@ class Names:
     members: tuple[str, ...]
     instances: tuple[str, ...]
     manual: bool = False
-    protocol: str = field(default="single", kw_only=True)
+    protocol: ProtocolName = field(default=ProtocolName.SINGLE, kw_only=True)
 
     def node(self, node: DataNode) -> str:
         """Parse the name of one node."""
         if node.data == LEADER:
             reason = "only Multi-Paxos has a leader, but this is single-decree Paxos"
-            if self.protocol == MULTI.name:
+            if self.protocol == ProtocolName.MULTI:
                 reason = f"leader is a target only of {', '.join(LEADER_VERBS)}"
             raise node.error(f"{reason}; name one of {', '.join(self.members)}")
         return node.text(among=self.members)

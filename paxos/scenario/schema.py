@@ -7,7 +7,7 @@ such as whether ``n7`` or a named filter exists, or whether manual delivery is o
 import json
 from typing import Any
 
-from paxos.protocols import MULTI
+from paxos.protocols import ProtocolName
 from paxos.scenario.file import FILE, MULTI_FILE
 from paxos.scenario.multi.verbs import MULTI_VERBS
 from paxos.scenario.patterns import pattern_schema
@@ -25,7 +25,7 @@ def json_schema() -> dict[str, Any]:
         **_file(),
         "definitions": {
             "step": step_schema(),
-            "multi_step": step_schema(protocol=MULTI.name),
+            "multi_step": step_schema(protocol=ProtocolName.MULTI),
             "pattern": pattern_schema(),
             "command": _command(),
         },
@@ -41,7 +41,10 @@ def _file() -> dict[str, Any]:
     return {
         **FILE.schema,
         "properties": single | described,
-        "if": {"properties": {"protocol": {"const": MULTI.name}}, "required": ["protocol"]},
+        "if": {
+            "properties": {"protocol": {"const": ProtocolName.MULTI.value}},
+            "required": ["protocol"],
+        },
         "then": {"properties": {name: multi.get(name, False) for name in differing}},
         "else": {"properties": {name: single[name] for name in differing}},
     }

@@ -7,6 +7,7 @@ for web UI forms. A :func:`record` is a shape that consists of named fields.
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
+from enum import StrEnum
 from typing import Any, Final
 
 from paxos.events import LogFormatError, ballot_key
@@ -169,6 +170,12 @@ def choice(among: Iterable[str]) -> Shape:
     """Return the shape of a string from a fixed set."""
     choices = tuple(among)
     return Shape("choice", {"enum": list(choices)}, lambda node, _: node.text(among=choices))
+
+
+def member_of(kind: type[StrEnum]) -> Shape:
+    """Return the shape of one of an enum's values, which parses to its member."""
+    text = choice(member.value for member in kind)
+    return replace(text, read=lambda node, names: kind(text.read(node, names)))
 
 
 def listed(shape: Shape, **keywords: Any) -> Shape:

@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any, Final
 
-from paxos.protocols import PROTOCOL_NAMES, SINGLE, protocol_info
+from paxos.protocols import PROTOCOL_NAMES, ProtocolName, protocol_info
 from paxos.scenario import contents, reading, shapes, verbs
 from paxos.scenario import model as do
 from paxos.scenario.model import Step
@@ -159,7 +159,7 @@ def _read_step(node: DataNode, names: Names) -> Step:
     return Step(action, common["say"], float(common["limit_s"]), common["look"])
 
 
-def _reject_common_mistakes(node: DataNode, protocol: str) -> None:
+def _reject_common_mistakes(node: DataNode, protocol: ProtocolName) -> None:
     """Give specific advice for common mistakes, where a list of all actions would not help."""
     if not isinstance(node.data, Mapping):
         raise node.error("a step must be a mapping, such as `kill: n1` or `heal: all`")
@@ -256,13 +256,13 @@ def write_step(step: Step, names: Names) -> dict[str, Any]:
     return data
 
 
-def step_schema(*, protocol: str = SINGLE.name) -> shapes.Schema:
+def step_schema(*, protocol: ProtocolName = ProtocolName.SINGLE) -> shapes.Schema:
     """Return the JSON Schema of one entry in a list of steps."""
     alternatives = [
         Field(verb.name, verb.shape, verb.help, None) for verb in _FILE_VERBS[protocol].values()
     ]
     cuts = [verb.name for verb in _FILE_VERBS[protocol].values() if verb.action is do.Cut]
-    alternatives.append(REPEAT if protocol == SINGLE.name else _MULTI_REPEAT)
+    alternatives.append(REPEAT if protocol == ProtocolName.SINGLE else _MULTI_REPEAT)
     return shapes.record(
         *COMMON_FIELDS,
         NEW_FIELD,

@@ -28,6 +28,7 @@ from paxos.simulator.network import Sent
 from paxos.simulator.node import Node
 from paxos.simulator.steps import TABLE
 from paxos.simulator.world import World
+from paxos.worlds import WorldName
 
 _GRACE_MS: Final = 1_000
 """How long a client waits beyond its timeout, because the reply may be in transit."""
@@ -44,7 +45,7 @@ class SimulatedBackend(Backend):
         settings: each node's settings at the start of the run.
     """
 
-    name = "sim"
+    name = WorldName.SIM
     self_exit_fault = "kill"
 
     def __init__(self, world: World, instances: Mapping[str, int]) -> None:

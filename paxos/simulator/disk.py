@@ -6,7 +6,7 @@ from functools import lru_cache, partial
 from typing import Final
 
 from paxos.protocol import Ballot, NodeId, Stored
-from paxos.protocols import protocol_info
+from paxos.protocols import ProtocolName, protocol_info
 from paxos.rng import Rng
 from paxos.storage import (
     STORAGE_OPS,
@@ -38,9 +38,11 @@ StoredByPeers = Callable[[], list[Mapping[int, Stored]]]
 def _for_multi(storage_ops: StorageOps) -> StorageOps:
     """Return ``storage_ops`` with the standard ``format`` and ``open`` set to Multi-Paxos."""
     if storage_ops.format is format_directory:
-        storage_ops = replace(storage_ops, format=partial(format_directory, protocol="multi"))
+        storage_ops = replace(
+            storage_ops, format=partial(format_directory, protocol=ProtocolName.MULTI)
+        )
     if storage_ops.open is open_storage:
-        storage_ops = replace(storage_ops, open=partial(open_storage, protocol="multi"))
+        storage_ops = replace(storage_ops, open=partial(open_storage, protocol=ProtocolName.MULTI))
     return storage_ops
 
 
@@ -110,7 +112,7 @@ class SimulatedDisk:
         members: tuple[NodeId, ...],
         rng: Rng,
         *,
-        protocol: str = "single",
+        protocol: ProtocolName = ProtocolName.SINGLE,
     ) -> None:
         protocol_info(protocol)  # Reject an unknown name.
         self._protocol = protocol
@@ -118,7 +120,9 @@ class SimulatedDisk:
         self.tears = False
         self.sync_fails = False
         self.lost_byte_count = 0
-        self._storage_ops = _for_multi(storage_ops) if protocol == "multi" else storage_ops
+        self._storage_ops = (
+            _for_multi(storage_ops) if protocol == ProtocolName.MULTI else storage_ops
+        )
         self._node_id = node_id
         self._members = members
         self._rng = rng
@@ -230,8 +234,8 @@ class SimulatedDisk:
         record = FormatRecord(
             CLUSTER, self._node_id, self._members, identity, votes=False, starts=starts
         )
-        if self._protocol == "multi":
+        if self._protocol == ProtocolName.MULTI:
             disk = disk or f"{self._rng.between(0, 2**32 - 1):08x}"
-            record = replace(record, protocol="multi", disk=disk, epoch=epoch)
+            record = replace(record, protocol=ProtocolName.MULTI, disk=disk, epoch=epoch)
         self.files.lose({})
         make_segment(self.files, segment_name(1), first_line(record))

@@ -14,6 +14,7 @@ from typing import Any, Final, Protocol, runtime_checkable
 from paxos.multi_protocol.long_json import long_json
 from paxos.multi_protocol.records import NO_MARK, Checkpoint
 from paxos.protocol import Proposal
+from paxos.protocols import ProtocolName
 from paxos.storage.fields import (
     MARK,
     BadRecord,
@@ -196,7 +197,7 @@ def _decode_head(head: bytes, number: int, store: str) -> CheckpointRecord:
         raise BadRecord(f"it is not valid JSON: {error}") from error
     # Decode the format first, because another version may have other fields.
     format_record = decode_format(_object(read_field(fields, "format"), "format"))
-    if format_record.protocol != "multi":
+    if format_record.protocol != ProtocolName.MULTI:
         raise BadRecord("its format is not that of a Multi-Paxos disk")
     if not isinstance(accepted := read_field(fields, "accepted"), list):
         raise BadRecord("its accepted proposals are not a list")

@@ -6,7 +6,7 @@ from typing import Any, Final
 
 from paxos.multi_protocol.records import ORIGINAL_DISK
 from paxos.protocol.ballot import NodeId, node_name
-from paxos.protocols import protocol_info
+from paxos.protocols import ProtocolName, protocol_info
 from paxos.storage.fields import (
     BadRecord,
     UnknownRecord,
@@ -42,7 +42,7 @@ class FormatRecord:
         votes: false on a disk that replaces a lost one. Its node never promises,
             accepts or starts a ballot, unless a Multi-Paxos cluster admits the disk.
         starts: the highest incarnation that the lost disk may have had.
-        protocol: ``"single"``, or ``"multi"`` for format version 3.
+        protocol: Multi-Paxos needs format version 3.
         disk: the disk's name: ``ORIGINAL_DISK``, or a random name for a replacement.
         epoch: the epoch in which a replacement was formatted.
         directory_id: a random name that ``paxos.multi.Disk`` gives each directory that it formats.
@@ -54,7 +54,7 @@ class FormatRecord:
     identity: str = ""
     votes: bool = True
     starts: int = 0
-    protocol: str = "single"
+    protocol: ProtocolName = ProtocolName.SINGLE
     disk: str = ""
     epoch: int = 0
     directory_id: str = ""
@@ -74,7 +74,7 @@ def format_fields(entry: FormatRecord) -> dict[str, Any]:
         "node": node_name(entry.node_id),
         "members": [node_name(member) for member in entry.members],
     }
-    if (entry.protocol, entry.disk, entry.epoch) != ("single", "", 0):
+    if (entry.protocol, entry.disk, entry.epoch) != (ProtocolName.SINGLE, "", 0):
         fields["version"] = _MULTI_VERSION
         fields |= {"protocol": entry.protocol, "disk": entry.disk, "epoch": entry.epoch}
     if entry.identity:
@@ -103,18 +103,25 @@ def decode_format(fields: dict[str, Any]) -> FormatRecord:
     common = cluster, node_id, members, identity, votes, read_integer(fields, "starts", 0)
     if version == VERSION:
         return FormatRecord(*common)
-    if read_text(fields, "protocol") != "multi" or not (disk := read_text(fields, "disk")):
+    is_multi = read_text(fields, "protocol") == ProtocolName.MULTI
+    if not is_multi or not (disk := read_text(fields, "disk")):
         raise BadRecord(f"version {version} needs the protocol 'multi' and a disk name")
     directory_id = read_text(fields, "directory_id") if "directory_id" in fields else ""
-    return FormatRecord(*common, "multi", disk, read_integer(fields, "epoch", 0), directory_id)
+    return FormatRecord(
+        *common, ProtocolName.MULTI, disk, read_integer(fields, "epoch", 0), directory_id
+    )
 
 
 def original_format(
-    cluster: str, node_id: NodeId, members: tuple[NodeId, ...], identity: str, protocol: str
+    cluster: str,
+    node_id: NodeId,
+    members: tuple[NodeId, ...],
+    identity: str,
+    protocol: ProtocolName,
 ) -> FormatRecord:
     """Return the format record of a disk that is formatted together with its cluster."""
     protocol_info(protocol)  # Reject an unknown name.
-    if protocol == "single":
+    if protocol == ProtocolName.SINGLE:
         return FormatRecord(cluster, node_id, members, identity)
     identity = identity or derived_identity(cluster, members)
     return FormatRecord(cluster, node_id, members, identity, protocol=protocol, disk=ORIGINAL_DISK)

@@ -3,6 +3,7 @@
 from collections.abc import Collection
 
 from paxos.protocol import NodeId
+from paxos.protocols import ProtocolName
 from paxos.storage.errors import Damaged, NotEmpty
 from paxos.storage.files import Files
 from paxos.storage.format import FormatRecord, original_format
@@ -19,7 +20,7 @@ def format_directory(
     members: Collection[NodeId],
     identity: str = "",
     *,
-    protocol: str = "single",
+    protocol: ProtocolName = ProtocolName.SINGLE,
 ) -> None:
     """Initialise an empty directory as the state of a node that has promised nothing.
 

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 
 from paxos import protocol
 from paxos.multi_protocol.records import NO_MARK, Checkpoint, ChosenMark, MarkedRecord, merged
+from paxos.protocols import ProtocolName
 from paxos.storage import errors
 from paxos.storage.checkpoints import has_checkpoint, read_checkpoint
 from paxos.storage.files import Files
@@ -76,7 +77,7 @@ class Recovered:
     # Left out of ``==``, so that a caller can compare two results without knowing the identity.
     identity: str = field(default="", compare=False)
     votes: bool = True
-    protocol: str = "single"
+    protocol: ProtocolName = ProtocolName.SINGLE
     disk: str = ""
     epoch: int = 0
     checkpoint: Checkpoint | None = None

@@ -6,6 +6,7 @@ from typing import Any, Final
 
 from paxos.checker import Run, Verdict, check_lines, merge, run_from_log
 from paxos.events import Event, LogFormatError, event_id_of, node_key
+from paxos.protocols import ProtocolName
 from paxos.whatif.missing import missing_events
 
 END: Final = "end"
@@ -76,7 +77,7 @@ def find_moment(
         raise WhatIfError(f"the log is invalid: {error}") from error
     if not merged:
         raise WhatIfError("the log is empty")
-    if verdict.protocol == "multi":
+    if verdict.protocol == ProtocolName.MULTI:
         raise WhatIfError("whatif does not support Multi-Paxos, which this run used")
     if verdict.quorums:
         raise WhatIfError("whatif supports only majorities, and this run has its own quorum sizes")

@@ -25,6 +25,7 @@ from node.state.recovery import NotReplaced
 from node.state.start_records import recorded_incarnation
 from paxos.multi_protocol.records import ORIGINAL_DISK
 from paxos.protocol import NodeId, node_name
+from paxos.protocols import ProtocolName
 from paxos.storage import StorageError, open_storage, read_storage
 from paxos.storage.damage import starts_of
 from paxos.storage.format import FormatRecord
@@ -78,7 +79,7 @@ def new_disk(
             f"a new disk cannot be named {disk!r:.40}: use 1 to 32 letters, digits, dots, - or _, "
             f"and not the name {ORIGINAL_DISK!r}"
         )
-    disks = survey(root, cluster, members, protocol="multi")
+    disks = survey(root, cluster, members, protocol=ProtocolName.MULTI)
     if reason := why_not_replaceable(disks, node_id):
         raise NotReplaced(reason)
     _need_known_identity(disks, node_id)
@@ -94,7 +95,7 @@ def new_disk(
             disks.identity,
             votes=False,
             starts=max(above, starts_of(files), recorded_incarnation(root, members, node_id)),
-            protocol="multi",
+            protocol=ProtocolName.MULTI,
             disk=disk,
             epoch=epoch,
         )
@@ -191,4 +192,6 @@ def _skip_starts(parent: RealFiles, name: str, starts: int) -> None:
         files.lock()
         stored = read_storage(files)
         for _ in range(min(starts - stored.incarnation, _MAX_SKIPPED_START_COUNT)):
-            open_storage(files, stored.cluster, stored.node_id, stored.members, protocol="multi")
+            open_storage(
+                files, stored.cluster, stored.node_id, stored.members, protocol=ProtocolName.MULTI
+            )

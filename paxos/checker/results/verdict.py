@@ -22,6 +22,7 @@ from paxos.events.quorums import majority, sizes_field
 from paxos.events.rules import rule_label
 from paxos.events.subject import UNIDENTIFIED
 from paxos.events.witnessed import NOT_CHECKED
+from paxos.protocols import ProtocolName
 
 OK: Final = "ok"
 VIOLATED: Final = "violated"
@@ -119,9 +120,9 @@ class Verdict:
         return self.verdict == OK
 
     @property
-    def protocol(self) -> str:
+    def protocol(self) -> ProtocolName:
         """``single`` for a log of single-decree Paxos, or ``multi`` for one of Multi-Paxos."""
-        return "single" if self._multi is None else "multi"
+        return ProtocolName.SINGLE if self._multi is None else ProtocolName.MULTI
 
     @property
     def slot_count(self) -> int:

@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any, Final
 
-from paxos.protocols import MULTI, SINGLE
+from paxos.protocols import ProtocolName
 from paxos.scenario import contents, shapes, verbs
 from paxos.scenario.multi import actions, fields, leader
 from paxos.scenario.multi.verbs import MULTI_VERBS
@@ -117,14 +117,14 @@ def _for_multi(verb: Verb) -> Verb:
 
 
 _VERBS: Final = {
-    SINGLE.name: verbs.VERBS,
-    MULTI.name: MULTI_VERBS
+    ProtocolName.SINGLE: verbs.VERBS,
+    ProtocolName.MULTI: MULTI_VERBS
     | {name: _for_multi(verb) for name, verb in verbs.VERBS.items() if name not in _REPLACEMENTS}
     | {AUTOMATIC.name: AUTOMATIC},
 }
 
 
-def verbs_of(protocol: str, place: Place | None = None) -> Mapping[str, Verb]:
+def verbs_of(protocol: ProtocolName, place: Place | None = None) -> Mapping[str, Verb]:
     """Return a protocol's steps by name: all of them, or those that a context allows."""
     verbs_by_name = _VERBS[protocol]
     return {
@@ -138,7 +138,7 @@ def page_verbs() -> list[dict[str, Any]]:
     An entry lists its ``protocols``. A step that differs between them has an entry for each.
     """
     entries: list[dict[str, Any]] = []
-    for name in {**MULTI_VERBS, **verbs.VERBS, **_VERBS[MULTI.name]}:
+    for name in {**MULTI_VERBS, **verbs.VERBS, **_VERBS[ProtocolName.MULTI]}:
         forms = {
             protocol: verbs_by_name[name].as_json()
             for protocol, verbs_by_name in _VERBS.items()
@@ -151,10 +151,10 @@ def page_verbs() -> list[dict[str, Any]]:
     return entries
 
 
-def wrong_protocol(verb: object, protocol: str) -> str | None:
+def wrong_protocol(verb: object, protocol: ProtocolName) -> str | None:
     """Return the reason to refuse a step that belongs to the other protocol, or ``None``."""
-    if protocol == MULTI.name and verb in _REPLACEMENTS:
+    if protocol == ProtocolName.MULTI and verb in _REPLACEMENTS:
         return f"{verb} is for single-decree Paxos; in Multi-Paxos use {_REPLACEMENTS[str(verb)]}"
-    if protocol == SINGLE.name and verb in MULTI_VERBS:
+    if protocol == ProtocolName.SINGLE and verb in MULTI_VERBS:
         return f"{verb} needs Multi-Paxos (`protocol: multi`), but this is single-decree Paxos"
     return None

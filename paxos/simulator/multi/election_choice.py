@@ -9,7 +9,7 @@ from dataclasses import replace
 from typing import Final
 
 from paxos.events.election import OtherElection
-from paxos.protocols import MULTI
+from paxos.protocols import ProtocolName
 from paxos.runner.script import is_recorded_wait
 from paxos.scenario import Scenario
 from paxos.simulator.old_elections import EARLIER_ELECTIONS
@@ -42,7 +42,7 @@ def with_release_of_export(scenario: Scenario, completes: Callable[[Scenario], b
 
 def leaves_election_open(scenario: Scenario) -> bool:
     """Return whether a scenario runs Multi-Paxos, and has no field that selects an election."""
-    is_multi = scenario.protocol == MULTI.name
+    is_multi = scenario.protocol == ProtocolName.MULTI
     # The sandbox infers the release from its commands.
     has_only_steps = scenario.sandbox is None
     return is_multi and has_only_steps and scenario.pre_vote is None and scenario.release is None
@@ -57,7 +57,7 @@ def allows_pre_vote(scenario: Scenario) -> bool:
 
 def non_default_election(scenario: Scenario, *, is_simulated: bool) -> OtherElection | None:
     """Return the election that a scenario's fields select, unless it is the current one."""
-    if scenario.protocol != MULTI.name:
+    if scenario.protocol != ProtocolName.MULTI:
         return None
     # Variants and manual delivery never have a pre-vote, so for them that is the current election.
     never_has_pre_vote = scenario.manual or scenario.variant is not None

@@ -11,6 +11,7 @@ from paxos.multi_protocol.limits import LIMITS, Limits
 from paxos.multi_protocol.replica import Replica
 from paxos.multi_protocol.without_pre_vote import WithoutPreVote
 from paxos.protocol import NodeId
+from paxos.protocols import ProtocolName
 from paxos.simulator.conditions import CALM, Conditions
 from paxos.simulator.implementation import CORRECT, Implementation
 from paxos.simulator.multi.disk import MultiDisk
@@ -142,7 +143,7 @@ class MultiWorld(World):
         return MultiNetwork(self)
 
     def _new_node(self, member: NodeId, storage_ops: StorageOps) -> Node:
-        disk = MultiDisk(storage_ops, member, self.members, self.rng, protocol="multi")
+        disk = MultiDisk(storage_ops, member, self.members, self.rng, protocol=ProtocolName.MULTI)
         node = MultiNode(self, member, disk)
         self.processes[member] = node
         return node
