@@ -18,6 +18,7 @@ from orchestrator.backends.spec import ClusterSpec
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import WAIT_FOR_IT, in_use, own_folder, writing
 from orchestrator.utils.paths import LabPaths
+from paxos.worlds import WorldName
 
 
 def record_path(paths: LabPaths) -> Path:
@@ -67,7 +68,7 @@ def is_borrowed(paths: LabPaths, spec: ClusterSpec) -> bool:
     return in_use(_lock_folder(paths, spec))
 
 
-def need_not_borrowed(paths: LabPaths, world: str | None, node_count: int | None) -> None:
+def need_not_borrowed(paths: LabPaths, world: WorldName | None, node_count: int | None) -> None:
     """Check that no command has borrowed a cluster that matches the user's options.
 
     Raises:

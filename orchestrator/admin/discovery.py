@@ -18,7 +18,8 @@ from orchestrator.backends.spec import ClusterSpec, DiskUse
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT, NODE_COUNTS
 from orchestrator.results.announcements import running_scenarios
 from orchestrator.utils.paths import LabPaths
-from paxos.protocols import PROTOCOL_NAMES, protocol_info
+from paxos.protocols import PROTOCOL_NAMES, ProtocolName, protocol_info
+from paxos.worlds import WorldName
 
 _SIZES: Final = tuple(dict.fromkeys([DEFAULT_NODE_COUNT, *NODE_COUNTS]))
 """All cluster sizes, the default first."""
@@ -42,7 +43,7 @@ class FoundCluster:
     scenario: str = ""
 
     @property
-    def world(self) -> str:
+    def world(self) -> WorldName:
         """The cluster's world."""
         return self.spec.world
 
@@ -52,16 +53,16 @@ class FoundCluster:
         return self.spec.node_count
 
     @property
-    def protocol(self) -> str:
+    def protocol(self) -> ProtocolName:
         """The cluster's protocol."""
         return self.spec.protocol
 
 
 def list_clusters(
     paths: LabPaths,
-    world: str | None = None,
+    world: WorldName | None = None,
     node_count: int | None = None,
-    protocol: str | None = None,
+    protocol: ProtocolName | None = None,
     *,
     with_web_ui: bool = False,
     with_scenarios: bool = False,
@@ -100,7 +101,7 @@ def list_clusters(
 
 
 def current_cluster(
-    paths: LabPaths, world: str | None = None, node_count: int | None = None
+    paths: LabPaths, world: WorldName | None = None, node_count: int | None = None
 ) -> FoundCluster | None:
     """Return the first running cluster that matches a user's options, if there is one."""
     return next(list_clusters(paths, world, node_count), None)
@@ -132,7 +133,7 @@ def _container_sizes(paths: LabPaths) -> list[int]:
 
 
 def _running(
-    paths: LabPaths, daemons: dict[str, LiveClient], world: str | None, node_count: int | None
+    paths: LabPaths, daemons: dict[str, LiveClient], world: WorldName | None, node_count: int | None
 ) -> Iterator[FoundCluster]:
     """Yield the running clusters, the current one first.
 
@@ -150,7 +151,7 @@ def _running(
             specs[key] = daemon.spec
     for disks in (DiskUse.THROWAWAY, DiskUse.KEPT):
         for count in _container_sizes(paths):
-            spec = ClusterSpec("docker", count, disks=disks)
+            spec = ClusterSpec(WorldName.DOCKER, count, disks=disks)
             specs.setdefault(cluster_key(spec), spec)
 
     ordinary = cache(lambda: {spec.node_count: spec for spec in inventory.running_containers()})
@@ -158,7 +159,7 @@ def _running(
     for key, spec in specs.items():
         if not spec.matches(world, node_count):
             continue
-        is_throwaway = spec.world == "docker" and spec.is_throwaway
+        is_throwaway = spec.world == WorldName.DOCKER and spec.is_throwaway
         if is_throwaway and (actual_spec := throwaway().get(spec.node_count)):
             # Prefer an equal record, because it also has the path of the user's file.
             yield FoundCluster(spec if spec == actual_spec else actual_spec, daemons.get(key))
@@ -169,7 +170,7 @@ def _running(
 
 
 def _stopped(
-    paths: LabPaths, world: str | None, node_count: int | None, protocol: str | None
+    paths: LabPaths, world: WorldName | None, node_count: int | None, protocol: ProtocolName | None
 ) -> list[ClusterSpec]:
     """List the clusters that have kept disks. Without options, the latest of ``up`` comes first.
 
@@ -179,12 +180,12 @@ def _stopped(
     counts = _SIZES if node_count is None else (node_count,)
     protocols = [protocol] if protocol else list(PROTOCOL_NAMES)
     specs = []
-    if world == "docker" or (world != "local" and probe.engine_answers()):
+    if world == WorldName.DOCKER or (world != WorldName.LOCAL and probe.engine_answers()):
         specs = inventory.existing_clusters(counts, protocols)
-    if world != "docker":
+    if world != WorldName.DOCKER:
         local = paths.state / "local"
         specs += [
-            ClusterSpec("local", count, protocol=name)
+            ClusterSpec(WorldName.LOCAL, count, protocol=name)
             for name in protocols
             for count in counts
             if any((local / f"{count}{protocol_info(name).path_suffix}").glob("n*/segment-*"))

@@ -31,15 +31,16 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.option_hints import option
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.wrapping import text_width, wrapped
-from paxos.protocols import MULTI, PROTOCOL_NAMES, SINGLE, protocol_info
+from paxos.protocols import PROTOCOL_NAMES, ProtocolName, protocol_info
+from paxos.worlds import WorldName
 
 
 def find(
     paths: LabPaths,
-    world: str | None,
+    world: WorldName | None,
     node_count: int | None,
     *,
-    protocol: str | None = None,
+    protocol: ProtocolName | None = None,
     is_read_only: bool = False,
 ) -> tuple[FoundCluster, str]:
     """Return the first cluster, running or stopped, and a heading that names it.
@@ -75,7 +76,7 @@ def find(
         print_paragraphs(*_unchecked_places(paths, world), aside=True)
         if not has_options and (notice := _stopped_throwaway_notice(paths)):
             return cluster, f"{_wrapped(notice)}\n{heading}"
-        if world != "docker":
+        if world != WorldName.DOCKER:
             print_paragraphs(*_later_disks_notice(paths), aside=True)
         return cluster, heading
     if cluster.daemon and cluster.daemon.is_of_web_ui:
@@ -128,8 +129,10 @@ def _other_scenario_notices(paths: LabPaths, shown: FoundCluster) -> Iterator[st
 def _stopped_heading(spec: ClusterSpec, others: Iterable[FoundCluster]) -> str:
     """Name a stopped cluster, and mention any Multi-Paxos disks that were skipped."""
     heading = world_sentence(spec)
-    if spec.protocol == SINGLE.name and any(other.protocol == MULTI.name for other in others):
-        heading += f"\nFor the Multi-Paxos disks, add {option('protocol', MULTI.name)}."
+    if spec.protocol == ProtocolName.SINGLE and any(
+        other.protocol == ProtocolName.MULTI for other in others
+    ):
+        heading += f"\nFor the Multi-Paxos disks, add {option('protocol', ProtocolName.MULTI)}."
     return heading
 
 
@@ -137,21 +140,21 @@ def _wrapped(text: str) -> str:
     return "\n".join(wrapped(text, text_width()))
 
 
-def _unchecked_places(paths: LabPaths, world: str | None) -> list[str]:
+def _unchecked_places(paths: LabPaths, world: WorldName | None) -> list[str]:
     return unchecked_clusters(paths, world) + unchecked_disks(paths, world)
 
 
 def _no_cluster_error(
-    paths: LabPaths, world: str | None, node_count: int | None, protocol: str | None
+    paths: LabPaths, world: WorldName | None, node_count: int | None, protocol: ProtocolName | None
 ) -> LabError:
-    hints = ClusterHints(world, node_count, protocol or SINGLE.name)
-    if world == "docker":
+    hints = ClusterHints(world, node_count, protocol or ProtocolName.SINGLE)
+    if world == WorldName.DOCKER:
         return LabError(f"no Docker cluster found; start one with `{hints.up}`")
     start = hints.how_to_start()
     if unchecked := _unchecked_places(paths, world):
         return incomplete_search_error(unchecked, start)
     size = "" if node_count is None else f" of {node_count} nodes"
-    if protocol == MULTI.name:
+    if protocol == ProtocolName.MULTI:
         return LabError(f"found no Multi-Paxos cluster{size}; {start}")
     return LabError(f"found no running cluster{size} and no state directories; {start}")
 

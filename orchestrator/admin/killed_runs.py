@@ -18,6 +18,7 @@ from orchestrator.results.whole_run import PartSafety, StoredRuns, WholeRun, run
 from orchestrator.utils.json_io import object_in
 from orchestrator.utils.paths import LabPaths
 from paxos.checker import UNKNOWN, LogFormatError
+from paxos.worlds import WorldName
 
 _SAFETY: Final = {
     "ok": "Safety held.",
@@ -26,7 +27,9 @@ _SAFETY: Final = {
 }
 
 
-def report_killed_runs(paths: LabPaths, world: str | None, node_count: int | None) -> list[int]:
+def report_killed_runs(
+    paths: LabPaths, world: WorldName | None, node_count: int | None
+) -> list[int]:
     """Check the marked runs of these clusters, print their verdicts and return the exit codes."""
     codes = []
     for last in killed_runs(paths.logs):

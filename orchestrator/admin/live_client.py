@@ -30,6 +30,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import lock, writing
 from orchestrator.utils.paths import HOME_VARIABLE, LabPaths
 from orchestrator.utils.protocol_errors import other_is_running
+from paxos.worlds import WorldName
 
 READY: Final = "ready"
 """The daemon's message to its parent after a successful start. Any other text is an error."""
@@ -70,7 +71,11 @@ def noted(paths: LabPaths, run_owner: LiveClient) -> Iterator[Path]:
 
 
 def run_owners(
-    paths: LabPaths, world: str | None = None, node_count: int | None = None, *, tidies: bool = True
+    paths: LabPaths,
+    world: WorldName | None = None,
+    node_count: int | None = None,
+    *,
+    tidies: bool = True,
 ) -> list[LiveClient]:
     """List the daemons that have a live run, optionally by world and size.
 
@@ -146,7 +151,11 @@ def _is_discovery_file(path: Path, text: bytes, kind: type[LiveClient]) -> bool:
 
 
 def cluster_daemons(
-    paths: LabPaths, world: str | None = None, node_count: int | None = None, *, tidies: bool = True
+    paths: LabPaths,
+    world: WorldName | None = None,
+    node_count: int | None = None,
+    *,
+    tidies: bool = True,
 ) -> list[LiveClient]:
     """Do the same as :func:`run_owners`, but leave out the nodes that the web UI has started."""
     owners = run_owners(paths, world, node_count, tidies=tidies)
@@ -172,7 +181,7 @@ def _daemon_for(paths: LabPaths, spec: ClusterSpec) -> LiveClient | None:
     """Return the daemon whose nodes have the ports that a spec needs, if there is one."""
     for owner in cluster_daemons(paths, spec.world, spec.node_count):
         # Throwaway containers have ports of their own, so they can run beside the ordinary ones.
-        if spec.world == "local" or owner.spec.is_throwaway == spec.is_throwaway:
+        if spec.world == WorldName.LOCAL or owner.spec.is_throwaway == spec.is_throwaway:
             return owner
     return None
 
@@ -182,7 +191,9 @@ def _report_dead_process(paths: LabPaths, content: bytes, kind: type[LiveClient]
     with contextlib.suppress(ValueError, TypeError):
         dead_owner = read_client(kind, json.loads(content))
         drop_empty(daemon_stderr_path(paths, dead_owner.spec))
-        consequence = "ended with it" if dead_owner.world == "local" else "keep their faults"
+        consequence = (
+            "ended with it" if dead_owner.world == WorldName.LOCAL else "keep their faults"
+        )
         print(
             "The process that controlled the live run was killed, or the machine was restarted. "
             f"Its {dead_owner.cluster} {consequence}. Its log is in {LabPaths.shown(paths.logs / dead_owner.run)}"
@@ -213,7 +224,7 @@ def ensure_daemon(paths: LabPaths, spec: ClusterSpec, *, owner_pid: int = 0) -> 
         daemon = _daemon_for(paths, spec)
     if daemon is None:
         raise LabError(f"the daemon exited at once; check that {folder} supports file locks")
-    starts_nodes = spec.world == "local" or spec.is_throwaway
+    starts_nodes = spec.world == WorldName.LOCAL or spec.is_throwaway
     if starts_nodes and daemon.protocol != spec.protocol:
         raise other_is_running(daemon.cluster, daemon.protocol, spec.protocol)
     if not daemon.spec.has_options_of(spec):
@@ -243,7 +254,7 @@ def drop_empty(path: Path) -> None:
 
 def daemon_stderr_path(paths: LabPaths, spec: ClusterSpec) -> Path:
     """Return the path of the file that receives a daemon's standard error."""
-    kind = "docker-unsafe" if spec.world == "docker" and spec.is_throwaway else spec.world
+    kind = "docker-unsafe" if spec.world == WorldName.DOCKER and spec.is_throwaway else spec.world
     return _folder(paths) / f"{kind}-{spec.node_count}.stderr"
 
 

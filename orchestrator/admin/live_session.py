@@ -24,7 +24,8 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.wrapping import text_width, wrapped
 from paxos.events.faults import DONE_OUTSIDE
-from paxos.protocols import SINGLE
+from paxos.protocols import ProtocolName
+from paxos.worlds import WorldName
 
 _POLL_EVERY_S: Final = 1.0
 
@@ -109,10 +110,10 @@ def as_seen_here(paths: LabPaths, run_owner: LiveClient, ended: Mapping[str, Any
 @contextlib.contextmanager
 def borrowed(
     paths: LabPaths,
-    clusters: Iterable[tuple[str, int]],
+    clusters: Iterable[tuple[WorldName, int]],
     *,
     but_for: str = "",
-    protocol: str = SINGLE.name,
+    protocol: ProtocolName = ProtocolName.SINGLE,
     throwaway: ClusterSpec | None = None,
 ) -> Iterator[None]:
     """End the live runs on these clusters for the block, and restart them afterwards.
@@ -131,7 +132,7 @@ def borrowed(
     Raises:
         LabError: injected faults are active, and the user did not agree to undo them.
     """
-    real = [cluster for cluster in dict.fromkeys(clusters) if cluster[0] != "sim"]
+    real = [cluster for cluster in dict.fromkeys(clusters) if cluster[0] != WorldName.SIM]
     daemons = {
         owner: owner.spec
         for cluster in real

@@ -27,6 +27,7 @@ from orchestrator.utils.permissions import read_problem
 from paxos.checker import merge
 from paxos.events import Event, encode, level_of
 from paxos.events.multi.slots import slot_name
+from paxos.worlds import WorldName
 
 _POLL_INTERVAL_S: Final = 0.1
 _DRAIN_TIMEOUT_S: Final = 10.0
@@ -111,7 +112,7 @@ def follow(
     Raises:
         LabError: the cluster has no logs.
     """
-    open_follower = _follow_containers if cluster.world == "docker" else _follow_files
+    open_follower = _follow_containers if cluster.world == WorldName.DOCKER else _follow_files
     # Not every event produces a sentence, so read more events than will be printed.
     read_count = last_count * _EVENTS_PER_SENTENCE + _EXTRA_EVENT_COUNT
     faults = FaultLog(paths, cluster)

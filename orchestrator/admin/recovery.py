@@ -38,6 +38,7 @@ from orchestrator.utils.paths import LabPaths
 from paxos.events import node_key
 from paxos.storage import StorageError
 from paxos.storage.damage import starts_of
+from paxos.worlds import WorldName
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,16 +63,18 @@ def recover(paths: LabPaths, found_cluster: FoundCluster, node: str, say: Say) -
             few voting nodes would remain.
     """
     with _checking_node(found_cluster, node):
-        recover_in_world = _recover_container if found_cluster.world == "docker" else _recover_local
+        recover_in_world = (
+            _recover_container if found_cluster.world == WorldName.DOCKER else _recover_local
+        )
         return recover_in_world(paths, found_cluster.node_count, node, say)
 
 
 def need_cause(paths: LabPaths, found_cluster: FoundCluster, node: str) -> None:
     """Run the checks of :func:`recover`, so that a live run is ended only if they pass."""
     with _checking_node(found_cluster, node):
-        if found_cluster.world == "local":
+        if found_cluster.world == WorldName.LOCAL:
             disks: Survey | None = survey(
-                *LocalCluster(paths, ClusterSpec("local", found_cluster.node_count)).disks
+                *LocalCluster(paths, ClusterSpec(WorldName.LOCAL, found_cluster.node_count)).disks
             )
         else:
             layout = layout_of(found_cluster.node_count)
@@ -96,7 +99,7 @@ def _checking_node(cluster: FoundCluster, node: str) -> Iterator[None]:
 
 
 def _recover_local(paths: LabPaths, count: int, node: str, say: Say) -> Recovery:
-    with contextlib.closing(LocalCluster(paths, ClusterSpec("local", count))) as cluster:
+    with contextlib.closing(LocalCluster(paths, ClusterSpec(WorldName.LOCAL, count))) as cluster:
         cluster.own()
         need_replacement(survey(*cluster.disks), node_key(node))
         folder = cluster.disks[0]
@@ -104,7 +107,9 @@ def _recover_local(paths: LabPaths, count: int, node: str, say: Say) -> Recovery
         highest_incarnation = DirectorySwapper(paths, *cluster.disks).logged_incarnation(node)
         replaced = replace_disk(*cluster.disks, node_key(node), highest_incarnation)
         kept = replaced.aside and LabPaths.shown(folder / node / replaced.aside)
-        return Recovery(replaced.incarnation, kept, Membership.of("local", survey(*cluster.disks)))
+        return Recovery(
+            replaced.incarnation, kept, Membership.of(WorldName.LOCAL, survey(*cluster.disks))
+        )
 
 
 def _recover_container(paths: LabPaths, count: int, node: str, say: Say) -> Recovery:
@@ -130,7 +135,7 @@ def _known_incarnations(
     api: docker.APIClient, paths: LabPaths, layout: Layout, node: str
 ) -> Iterator[int]:
     """Yield a node's highest incarnation according to each source that may know it."""
-    yield highest_in_files(node, logs_of_runs(paths.logs, "docker", layout.node_count))
+    yield highest_in_files(node, logs_of_runs(paths.logs, WorldName.DOCKER, layout.node_count))
     copy = disk_folder(paths, layout) / node
     if copy.is_dir():
         yield starts_of(RealFiles(copy))

@@ -1,13 +1,14 @@
 """The phrases by which messages name a cluster."""
 
 from orchestrator.backends.spec import ClassesCode, ClusterSpec, VariantCode
-from paxos.protocols import MULTI
+from paxos.protocols import ProtocolName
+from paxos.worlds import WorldName
 
 
 def describe_cluster(spec: ClusterSpec) -> str:
     """Return a phrase such as ``5 containers with my_paxos.py``."""
-    protocol = "Multi-Paxos " if spec.protocol == MULTI.name else ""
-    kind = "containers" if spec.world == "docker" else "local processes"
+    protocol = "Multi-Paxos " if spec.protocol == ProtocolName.MULTI else ""
+    kind = "containers" if spec.world == WorldName.DOCKER else "local processes"
     nodes = f"{spec.node_count} {protocol}{kind}"
     if spec.classes:
         return f"{nodes} with {spec.classes.name}"
@@ -26,6 +27,6 @@ def describe_options(spec: ClusterSpec) -> str:
 
 def world_sentence(spec: ClusterSpec) -> str:
     """Return the first line of ``status``, ``state`` and ``logs``, which names their cluster."""
-    world = "docker" if spec.world == "docker" else "local processes"
-    protocol = ", Multi-Paxos" if spec.protocol == MULTI.name else ""
+    world = "docker" if spec.world == WorldName.DOCKER else "local processes"
+    protocol = ", Multi-Paxos" if spec.protocol == ProtocolName.MULTI else ""
     return f"World: {world}, {spec.node_count} nodes{protocol}."

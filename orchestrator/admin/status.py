@@ -40,7 +40,8 @@ from orchestrator.utils.locks import in_use
 from orchestrator.utils.paths import LabPaths
 from paxos.events import node_key
 from paxos.events.multi.slots import slot_name
-from paxos.protocols import SINGLE, protocol_info
+from paxos.protocols import ProtocolName, protocol_info
+from paxos.worlds import WorldName
 
 # The Docker backend is slow to import, and local clusters do not need it.
 # ruff: noqa: PLC0415
@@ -66,13 +67,13 @@ def read_status(paths: LabPaths, found_cluster: FoundCluster) -> dict[str, Any]:
         LabError: the Docker engine does not answer.
     """
     if found_cluster.daemon is None:
-        if found_cluster.world != "docker":
+        if found_cluster.world != WorldName.DOCKER:
             return _local_status(paths, found_cluster)
         return _docker_status(paths, found_cluster) | _code_warning(found_cluster)
     reply = _query_live_run(found_cluster.daemon)
     live = {"run": reply.get("run", found_cluster.daemon.run), "standing": reply["standing"]}
     live |= {key: reply[key] for key in ("log_failure", "warning") if key in reply}
-    if found_cluster.world == "docker":
+    if found_cluster.world == WorldName.DOCKER:
         return {**_docker_status(paths, found_cluster), **live}
     cluster = local_nodes(paths, found_cluster, reply)
     nodes = [
@@ -99,7 +100,7 @@ def _code_warning(cluster: FoundCluster) -> dict[str, str]:
 def _query_live_run(daemon: LiveClient) -> dict[str, Any]:
     """Ask a live run about its nodes and faults. Containers can be inspected without its help."""
     reply = daemon.ask("/terminal/look")
-    if not reply["ok"] and daemon.world != "docker":
+    if not reply["ok"] and daemon.world != WorldName.DOCKER:
         raise LabError(reply["sentence"])
     return reply if reply["ok"] else {"standing": []}
 
@@ -114,11 +115,11 @@ def _local_status(paths: LabPaths, cluster: FoundCluster) -> dict[str, Any]:
         with contextlib.suppress(LabError):
             disk = read_state_directory(folder / f"n{number}")
             node["incarnation"] = disk["incarnation"]
-            if disk.get("protocol", SINGLE.name) == cluster.protocol:
+            if disk.get("protocol", ProtocolName.SINGLE) == cluster.protocol:
                 node |= node_api(cluster.protocol).on_disk(disk)
         nodes.append(node)
     status: dict[str, Any] = {
-        "world": "local",
+        "world": WorldName.LOCAL,
         **_stopped_status(nodes, _local_membership(paths, cluster)),
     }
     problems = (directory_problem(folder / node["node"]) for node in nodes)
@@ -164,7 +165,11 @@ def _docker_status(paths: LabPaths, found_cluster: FoundCluster) -> dict[str, An
         if not cluster.has_containers:
             disks = survey_volumes(cluster.api, cluster.layout, cluster.layout.image)
             membership = _membership_of(found_cluster, disks)
-            return {"world": "docker", "cluster": name, **_stopped_status(nodes, membership)}
+            return {
+                "world": WorldName.DOCKER,
+                "cluster": name,
+                **_stopped_status(nodes, membership),
+            }
         link_networks = DockerLinkNetworks(cluster.api, cluster.layout, cluster.removed)
         unplugged = link_networks.unplugged()
         for node in nodes:
@@ -297,7 +302,7 @@ def rule_in_words(rule: control_pb2.GateRule) -> str:
 
 def show_status(console: Console, status: dict[str, Any], *, brief: bool = False) -> None:
     """Print the nodes, the links and the faults. ``brief`` omits incarnations and epoch 0."""
-    protocol = protocol_info(status.get("protocol", SINGLE.name))
+    protocol = protocol_info(status.get("protocol", ProtocolName.SINGLE))
     headings = (
         "condition",
         *(() if brief else ("incarnation",)),
@@ -338,8 +343,8 @@ def show_status(console: Console, status: dict[str, Any], *, brief: bool = False
             f"`{typed('paxos-lab logs')}` shows the faults of a scenario.",
         )
         return
-    if status["world"] == "local" and "run" not in status:
-        up = ClusterHints("local", len(status["nodes"]), protocol.name).up
+    if status["world"] == WorldName.LOCAL and "run" not in status:
+        up = ClusterHints(WorldName.LOCAL, len(status["nodes"]), protocol.name).up
         paragraph(
             console,
             "Local nodes exit when their run ends, so this table was read from their disks. "

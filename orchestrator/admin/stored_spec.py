@@ -7,7 +7,7 @@ or ``manual --classes``. Its key ``lender`` is the ``owner_pid`` of a daemon.
 The readers raise ``TypeError`` if a key is missing or unknown.
 """
 
-from dataclasses import asdict
+from dataclasses import asdict, replace
 from typing import Any
 
 from orchestrator.admin.clients.http_client import LiveClient
@@ -20,7 +20,8 @@ from orchestrator.backends.spec import (
     code_of,
 )
 from orchestrator.utils.classes_file import ClassesFile
-from paxos.protocols import SINGLE
+from paxos.protocols import ProtocolName
+from paxos.worlds import WorldName
 
 
 def spec_record(spec: ClusterSpec, owner_pid: int = 0) -> dict[str, Any]:
@@ -91,19 +92,19 @@ def _spec(
     node_count: int,
     port_base: int | None = None,
     unsafe: str = "",
-    protocol: str = SINGLE.name,
+    protocol: str = ProtocolName.SINGLE,
     classes: dict[str, str] | None = None,
 ) -> ClusterSpec:
+    ordinary = ClusterSpec(
+        WorldName(world), node_count, protocol=ProtocolName(protocol), port_base=port_base
+    )
     if not unsafe:
-        return ClusterSpec(world, node_count, protocol=protocol, port_base=port_base)
+        return ordinary
     mode, _, variant = str(unsafe).partition(" --variant ")
     file = ClassesFile(**classes) if classes else None
-    return ClusterSpec(
-        world,
-        node_count,
-        protocol=protocol,
+    return replace(
+        ordinary,
         code=ClassesCode(file) if mode.endswith("classes") else code_of(variant, None),
         disks=DiskUse.THROWAWAY,
         manual=mode.startswith("manual"),
-        port_base=port_base,
     )

@@ -12,29 +12,36 @@ from orchestrator.backends.spec import ClusterSpec
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.permissions import read_problem
+from paxos.worlds import WorldName
 
 
-def unchecked_clusters(paths: LabPaths, world: str | None) -> list[str]:
+def unchecked_clusters(paths: LabPaths, world: WorldName | None) -> list[str]:
     """Say which running clusters of a world, or of both worlds, cannot be seen."""
     live_runs = _sentences("Live runs", read_problem(paths, paths.state / "live"))
     return live_runs + _unchecked_containers(world)
 
 
-def unchecked_disks(paths: LabPaths, world: str | None) -> list[str]:
+def unchecked_disks(paths: LabPaths, world: WorldName | None) -> list[str]:
     """Say whether the disks of local processes cannot be seen."""
-    if world == "docker":
+    if world == WorldName.DOCKER:
         return []
     problem = read_problem(paths, paths.state / "local", "[0-9]*", "[0-9]*/n[0-9]")
     return _sentences("Local disks", problem)
 
 
-def unchecked_newer_containers(paths: LabPaths, world: str | None, spec: ClusterSpec) -> list[str]:
+def unchecked_newer_containers(
+    paths: LabPaths, world: WorldName | None, spec: ClusterSpec
+) -> list[str]:
     """Say whether unseen containers, which ``up`` started later, may be the current cluster."""
     later = takewhile(
         lambda other: (other.world, other.node_count) != (spec.world, spec.node_count),
         started_clusters(paths),
     )
-    return _unchecked_containers(world) if any(other.world == "docker" for other in later) else []
+    return (
+        _unchecked_containers(world)
+        if any(other.world == WorldName.DOCKER for other in later)
+        else []
+    )
 
 
 def incomplete_search_error(unchecked: Sequence[str], how_to_start: str) -> LabError:
@@ -45,8 +52,8 @@ def incomplete_search_error(unchecked: Sequence[str], how_to_start: str) -> LabE
     )
 
 
-def _unchecked_containers(world: str | None) -> list[str]:
-    return [] if world == "local" else _sentences("Containers", engine_problem())
+def _unchecked_containers(world: WorldName | None) -> list[str]:
+    return [] if world == WorldName.LOCAL else _sentences("Containers", engine_problem())
 
 
 def _sentences(subject: str, problem: str) -> list[str]:

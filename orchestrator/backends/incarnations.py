@@ -14,6 +14,7 @@ from typing import Final
 
 from node.state.recovery import INCARNATION_LIMIT
 from paxos.limits import read_json
+from paxos.worlds import WorldName
 
 _CHUNK_BYTES: Final = 1 << 20
 _OVERLAP_BYTES: Final = 100
@@ -50,7 +51,7 @@ def highest_in_files(node: str, paths: Iterable[Path]) -> int:
     return max(incarnations)
 
 
-def logs_of_runs(logs: Path, world: str, node_count: int) -> Iterator[Path]:
+def logs_of_runs(logs: Path, world: WorldName, node_count: int) -> Iterator[Path]:
     """Yield the log files of all runs, even incomplete ones, that may be from this cluster."""
     for folder in logs.glob("*/"):
         with contextlib.suppress(OSError, ValueError, LookupError, TypeError):

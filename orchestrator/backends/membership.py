@@ -8,7 +8,8 @@ from orchestrator.utils.cluster_hints import ClusterHints
 from orchestrator.utils.command_hints import command
 from orchestrator.utils.errors import LabError
 from paxos.protocol import majority, node_name
-from paxos.protocols import SINGLE
+from paxos.protocols import ProtocolName
+from paxos.worlds import WorldName
 
 if TYPE_CHECKING:
     from node.state.inspection import Survey
@@ -69,21 +70,21 @@ class Membership:
         spares: the Multi-Paxos nodes that were removed from the voters.
     """
 
-    world: str
+    world: WorldName
     members: tuple[str, ...]
     out: Mapping[str, Absence] = field(default_factory=dict)
     non_voting: tuple[str, ...] = ()
-    protocol: str = field(default=SINGLE.name, kw_only=True)
+    protocol: ProtocolName = field(default=ProtocolName.SINGLE, kw_only=True)
     spares: tuple[str, ...] = field(default=(), kw_only=True)
 
     @classmethod
     def of(
         cls,
-        world: str,
+        world: WorldName,
         disks: Survey,
         removed: Collection[str] = (),
         *,
-        protocol: str = SINGLE.name,
+        protocol: ProtocolName = ProtocolName.SINGLE,
     ) -> Self:
         """Derive the membership from a disk survey and the nodes that have no container."""
         findings = {node_name(finding.node_id): finding for finding in disks.findings}
@@ -155,7 +156,7 @@ class Membership:
                 f"The spare {node} cannot be added: its replacement is unfinished, or it has an old "
                 f"disk. `{self._replace(node)}` repairs that."
             )
-        if node not in self.out and self.protocol != SINGLE.name:
+        if node not in self.out and self.protocol != ProtocolName.SINGLE:
             return (
                 f"{node} does not vote: its replacement is unfinished, or it has an old disk. "
                 f"`{self._replace(node)}` gives it its vote back."
@@ -200,8 +201,8 @@ class Membership:
                 }
                 for node, absence in self.out.items()
             ],
-            "never_vote": list(self.non_voting) if self.protocol == SINGLE.name else [],
-            **({} if self.protocol == SINGLE.name else of_multi),
+            "never_vote": list(self.non_voting) if self.protocol == ProtocolName.SINGLE else [],
+            **({} if self.protocol == ProtocolName.SINGLE else of_multi),
             "voters": list(self.voters),
             "quorum": self.quorum,
             "can_choose": self.can_choose,
@@ -220,12 +221,18 @@ class Membership:
     def _hints(self) -> ClusterHints:
         # Always name the size, or the suggested command could act on other running clusters.
         return ClusterHints(
-            "local" if self.world == "local" else None, len(self.members), self.protocol
+            WorldName.LOCAL if self.world == WorldName.LOCAL else None,
+            len(self.members),
+            self.protocol,
         )
 
     @property
     def _start(self) -> str:
-        target = "scenario-sizes" if (self.world, self.protocol) == ("local", SINGLE.name) else "up"
+        target = (
+            "scenario-sizes"
+            if (self.world, self.protocol) == (WorldName.LOCAL, ProtocolName.SINGLE)
+            else "up"
+        )
         return self._hints.make(target)
 
     @property
@@ -259,7 +266,7 @@ class Membership:
                 self._clean,
                 "Restore its disk exactly as it last was, or delete all disks with {}.",
             )
-        if self.protocol != SINGLE.name:
+        if self.protocol != ProtocolName.SINGLE:
             benefit = "a new disk" if node in self.spares else "a new disk and a vote"
             return self._replace(node), f"While the cluster is up, {{}} gives it {benefit}."
         return self._hints.make("recover", node), (

@@ -9,7 +9,7 @@ from typing import Any, Final, Protocol
 from node.wire import control_pb2
 from orchestrator.backends.calls import NodeCalls
 from orchestrator.backends.multi.node_api import MultiNodeApi
-from paxos.protocols import MULTI, SINGLE
+from paxos.protocols import ProtocolName
 
 
 class NodeApi(Protocol):
@@ -77,9 +77,12 @@ class SingleNodeApi:
         return {}
 
 
-_APIS: Final[Mapping[str, NodeApi]] = {SINGLE.name: SingleNodeApi(), MULTI.name: MultiNodeApi()}
+_APIS: Final[Mapping[ProtocolName, NodeApi]] = {
+    ProtocolName.SINGLE: SingleNodeApi(),
+    ProtocolName.MULTI: MultiNodeApi(),
+}
 
 
-def node_api(protocol: str) -> NodeApi:
+def node_api(protocol: ProtocolName) -> NodeApi:
     """Return the API of the nodes that run this protocol."""
     return _APIS[protocol]

@@ -16,6 +16,7 @@ from orchestrator.utils.json_io import object_in
 from orchestrator.utils.locks import LAB_LOCK
 from orchestrator.utils.paths import PROJECT, LabPaths
 from paxos.events.rules import OWN_CLASSES
+from paxos.worlds import WorldName
 
 _ANNOUNCEMENT: Final = re.compile(r"[0-9]{19}-[0-9]{1,9}")
 """The name of a directory in ``state/scenarios/``: a time in nanoseconds, and a process ID."""
@@ -104,6 +105,6 @@ def remaining_entries(lab_paths: LabPaths, node_counts: Iterable[int]) -> list[P
     state = lab_paths.state
     paths = sorted((state / "scenarios").glob("*"))
     for count in node_counts:
-        for world in ("local", "docker"):
+        for world in (WorldName.LOCAL, WorldName.DOCKER):
             paths += sorted((state / world).glob(f"{count}*"))
     return paths

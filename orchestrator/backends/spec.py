@@ -6,7 +6,8 @@ from pathlib import Path
 
 from orchestrator.utils.classes_file import ClassesFile
 from paxos.events.rules import OWN_CLASSES
-from paxos.protocols import SINGLE, protocol_info
+from paxos.protocols import ProtocolName, protocol_info
+from paxos.worlds import WorldName
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,10 +72,10 @@ class ClusterSpec:
             consecutive scenarios with equal settings share a cluster.
     """
 
-    world: str
+    world: WorldName
     node_count: int
     _: KW_ONLY
-    protocol: str = SINGLE.name
+    protocol: ProtocolName = ProtocolName.SINGLE
     code: NodeCode = BUILT_IN
     disks: DiskUse = DiskUse.KEPT
     manual: bool = False
@@ -97,12 +98,12 @@ class ClusterSpec:
     @property
     def is_ordinary_docker(self) -> bool:
         """Whether these are the containers whose volumes ``down`` keeps."""
-        return self.world == "docker" and not self.is_throwaway
+        return self.world == WorldName.DOCKER and not self.is_throwaway
 
     @property
     def needs_daemon(self) -> bool:
         """Whether the nodes stop with their daemon. Containers keep running without one."""
-        return self.world != "docker"
+        return self.world != WorldName.DOCKER
 
     @property
     def classes(self) -> ClassesFile | None:
@@ -149,7 +150,7 @@ class ClusterSpec:
         }
 
     def matches(
-        self, world: str | None, node_count: int | None, protocol: str | None = None
+        self, world: WorldName | None, node_count: int | None, protocol: ProtocolName | None = None
     ) -> bool:
         """Return whether the cluster fits a user's options. ``None`` stands for any value."""
         return (

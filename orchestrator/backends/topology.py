@@ -16,7 +16,7 @@ from itertools import combinations
 from typing import Final, Self
 
 from orchestrator.utils.errors import LabError
-from paxos.protocols import SINGLE, protocol_info
+from paxos.protocols import ProtocolName, protocol_info
 
 NODE_COUNTS: Final = (3, 5, 7, 9)
 DEFAULT_NODE_COUNT: Final = 5
@@ -171,7 +171,7 @@ class Layout:
     node_count: int
     settings: ComposeSettings = DEFAULT_SETTINGS
     unsafe: tuple[tuple[str, str], ...] = ()
-    protocol: str = field(default=SINGLE.name, kw_only=True)
+    protocol: ProtocolName = field(default=ProtocolName.SINGLE, kw_only=True)
 
     def __post_init__(self) -> None:
         """Reject an unsupported number of nodes."""

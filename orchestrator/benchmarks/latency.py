@@ -31,6 +31,7 @@ from paxos.protocol import majority
 from paxos.runner.faults import Faults
 from paxos.scenario.model import Cut
 from paxos.storage.fsync import sync_content
+from paxos.worlds import WorldName
 
 VALUE: Final = "bench"
 RECORD_BYTES: Final = 100
@@ -54,7 +55,7 @@ class DecisionTimes:
         p50_ratio, p99_ratio: the same latencies as multiples of the lower bound.
     """
 
-    world: str
+    world: WorldName
     node_count: int
     decision_count: int
     sync_p50_us: int

@@ -25,7 +25,8 @@ from orchestrator.utils.option_hints import local_processes
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.protocol_errors import need_single
 from orchestrator.utils.signals import interruptible_once, undisturbed
-from paxos.protocols import SINGLE
+from paxos.protocols import ProtocolName
+from paxos.worlds import WorldName
 
 Progress = Callable[[str, int], contextlib.AbstractContextManager[Callable[[int], None]]]
 """A progress display. It takes a label and a step count, and yields a callback to count steps."""
@@ -35,7 +36,7 @@ Progress = Callable[[str, int], contextlib.AbstractContextManager[Callable[[int]
 class BenchmarkPlan:
     """The settings of a benchmark run. Faults are measured ``rounds`` times on ``fault_size`` nodes."""
 
-    world: str
+    world: WorldName
     sizes: Sequence[int]
     decision_count: int
     burst_s: float
@@ -81,7 +82,7 @@ class Figures:
 def measure(paths: LabPaths, plan: BenchmarkPlan, progress: Progress) -> Figures:
     """Run the benchmark in a temporary directory in ``state/``. Clean up even after Ctrl-C."""
     figures = Figures(os.cpu_count(), round(os.getloadavg()[0], 2))
-    if plan.world == "docker" and plan.burst_s:
+    if plan.world == WorldName.DOCKER and plan.burst_s:
         figures.left_out["decisions a second"] = "they would fill the containers' volumes"
     with undisturbed(), contextlib.ExitStack() as stack:
         paths.state.mkdir(parents=True, exist_ok=True)
@@ -110,17 +111,19 @@ def measure(paths: LabPaths, plan: BenchmarkPlan, progress: Progress) -> Figures
 
 @contextlib.contextmanager
 def _opened(
-    paths: LabPaths, folder: Path, world: str, size: int
+    paths: LabPaths, folder: Path, world: WorldName, size: int
 ) -> Iterator[tuple[Cluster, Clients]]:
     cluster: Cluster
-    if world == "docker":
+    if world == WorldName.DOCKER:
         from orchestrator.backends.docker.cluster import DockerCluster  # noqa: PLC0415 - slow to load
 
-        protocol = containers_protocol(size) or SINGLE.name
+        protocol = containers_protocol(size) or ProtocolName.SINGLE
         need_single("this benchmark", protocol, f"use {local_processes()}")
         cluster = DockerCluster(paths, size)
     else:
-        cluster = LocalCluster(LabPaths(folder), ClusterSpec("local", size), keeps_disks=False)
+        cluster = LocalCluster(
+            LabPaths(folder), ClusterSpec(WorldName.LOCAL, size), keeps_disks=False
+        )
     clients = Clients(cluster)
     try:
         if isinstance(cluster, LocalCluster):

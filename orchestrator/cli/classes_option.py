@@ -8,6 +8,7 @@ import click
 
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.option_hints import option
+from paxos.protocols import ProtocolName
 
 if TYPE_CHECKING:
     from orchestrator.utils.classes_file import ClassesFile
@@ -20,7 +21,7 @@ CLASSES: Final = click.option(
 
 
 def read_classes(
-    path: str | None, *, protocol: str | None = None, variant: str | None = None
+    path: str | None, *, protocol: ProtocolName | None = None, variant: str | None = None
 ) -> ClassesFile | None:
     """Read the file that the option names, and execute it once to validate it.
 
@@ -35,10 +36,10 @@ def read_classes(
                 err=True,
             )
         return None
-    if protocol == "multi":
+    if protocol == ProtocolName.MULTI:
         raise LabError(
             f"{option('classes')} applies only to single-decree Paxos; "
-            f"leave out {option('protocol', 'multi')}"
+            f"leave out {option('protocol', ProtocolName.MULTI)}"
         )
     if variant is not None:
         raise LabError(

@@ -18,13 +18,14 @@ from orchestrator.cli.commands.scenario import scenario_command, scenarios_comma
 from orchestrator.cli.commands.site import site_command
 from orchestrator.cli.commands.variants import variant_command, variants_command
 from orchestrator.cli.lazy import lazy_commands
-from orchestrator.cli.options import JSON, NODES, protocol_option, with_detail
+from orchestrator.cli.options import JSON, NODES, PROTOCOLS, WORLDS, protocol_option, with_detail
 from orchestrator.cli.root_group import RootGroup, print_complete_help
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.startup import Loading
 from orchestrator.utils.terminal import clean_output
 from orchestrator.utils.wrapping import print_error
-from paxos.protocols import PROTOCOL_NAMES
+from paxos.protocols import ProtocolName
+from paxos.worlds import WorldName
 
 # Import nothing slow here: --help, --version and shell completion must respond at once.
 # ruff: noqa: PLC0415
@@ -71,14 +72,14 @@ def app() -> None:
 @NODES
 @protocol_option("Show single-decree Paxos or Multi-Paxos.")
 @with_detail
-def demo(nodes: str | None, detail: int, protocol: str = "single") -> None:
+def demo(nodes: str | None, detail: int, protocol: ProtocolName = ProtocolName.SINGLE) -> None:
     """Show Paxos at work in a few short scenarios, on local processes."""
     with Loading():
         from orchestrator.cli.commands.demo import run_demo
         from orchestrator.scenarios.catalog import DEMO
         from orchestrator.scenarios.multi_catalog import MULTI_DEMO
 
-    if protocol == "multi":
+    if protocol == ProtocolName.MULTI:
         sys.exit(run_demo(MULTI_DEMO, int(nodes or 3), detail))
     sys.exit(run_demo(DEMO, int(nodes or 5), detail))
 
@@ -103,7 +104,7 @@ def list_scenarios(*, as_json: bool, with_broken: bool = False) -> None:
 @with_detail
 @JSON
 @protocol_option("Run the variants of single-decree Paxos (the default) or of Multi-Paxos.")
-def broken(detail: int, *, as_json: bool, protocol: str = "single") -> None:
+def broken(detail: int, *, as_json: bool, protocol: ProtocolName = ProtocolName.SINGLE) -> None:
     """Run scenarios with buggy nodes; the checker must catch each bug.
 
     Exits with 0 if, in every scenario, the first violated rule is the expected one.
@@ -151,7 +152,7 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool, verbose: bo
 @click.option("--port", default=8642, show_default=True, help="Port to listen on; 0 picks one.")
 @click.option(
     "--world",
-    type=click.Choice(["docker", "local"]),
+    type=WORLDS,
     envvar="WORLD",
     help="Live cluster to use. Default: the current cluster, otherwise local processes.",
 )
@@ -169,18 +170,18 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool, verbose: bo
 )
 @click.option(
     "--protocol",
-    type=click.Choice(PROTOCOL_NAMES),
+    type=PROTOCOLS,
     help="Protocol of the live cluster (default: single, unless Multi-Paxos is already running).",
 )
 @NODES
 def web(
     port: int,
-    world: str | None,
+    world: WorldName | None,
     nodes: str | None,
     host_names: tuple[str, ...],
     *,
     disk_faults: bool,
-    protocol: str | None = None,
+    protocol: ProtocolName | None = None,
 ) -> None:
     """Serve the web UI on 127.0.0.1.
 

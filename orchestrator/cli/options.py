@@ -3,16 +3,29 @@
 import functools
 import re
 from collections.abc import Callable
-from typing import Any, Final
+from enum import StrEnum
+from typing import Any, Final, override
 
 import click
 
 from orchestrator.backends.topology import TAKE_OVER_VARIABLE
-from paxos.protocols import PROTOCOL_NAMES
+from paxos.protocols import ProtocolName
+from paxos.worlds import REAL_WORLDS, WorldName
 
 Decorator = Callable[[Callable[..., None]], Callable[..., None]]
 
-WORLDS: Final = click.Choice(["docker", "local"])
+
+class ValueChoice[Member: StrEnum](click.Choice[Member]):
+    """A choice among members of an enum, by their values. ``click.Choice`` takes their names."""
+
+    @override
+    def normalize_choice(self, choice: object, ctx: click.Context | None) -> str:
+        return super().normalize_choice(str(choice), ctx)
+
+
+PROTOCOLS: Final = ValueChoice(ProtocolName)
+ALL_WORLDS: Final = ValueChoice(WorldName)
+WORLDS: Final = ValueChoice(REAL_WORLDS)
 
 NODES: Final = click.option(
     "--nodes", type=click.Choice(["3", "5", "7", "9"]), help="Number of nodes."
@@ -81,8 +94,7 @@ def last_option(default: int, help_text: str) -> Decorator:
 
 def protocol_option(text: str) -> Decorator:
     """Return ``--protocol`` with this help text."""
-    choice = click.Choice(PROTOCOL_NAMES)
-    return click.option("--protocol", type=choice, default="single", help=text)
+    return click.option("--protocol", type=PROTOCOLS, default=ProtocolName.SINGLE, help=text)
 
 
 def _quorum_sizes(

@@ -22,6 +22,7 @@ from orchestrator.console.fault_phases import ENDING, LEAKING, STARTING, TRANSIT
 from orchestrator.utils.wrapping import wrapped
 from paxos.checker.order.happened_before import Merge, Relations, by_writer
 from paxos.events import Event, bundled, event_id_of, level_of
+from paxos.protocols import ProtocolName
 
 _HOLD_S: Final = 0.06
 _MIN_HOLD_S: Final = 0.03
@@ -113,7 +114,7 @@ class Narrator:
             self._relations.learn(events)
             for event in events:
                 if event["event"] == "run_started":
-                    self._is_multi = event.get("protocol") == "multi"
+                    self._is_multi = event.get("protocol") == ProtocolName.MULTI
                 # Keep hidden events too: they can be a cause, or show that a fault is ending.
                 # Blank a rule's name, which differs per link and would split a broadcast.
                 blank_rule = {"rule": ""} if "rule" in event else {}

@@ -25,6 +25,7 @@ from paxos.events.rules import OWN_CLASSES, rule_label
 from paxos.events.wording import display_text, unmet_text
 from paxos.quorums import overlap_warning
 from paxos.scenario import Scenario
+from paxos.worlds import WorldName
 
 _STYLES: Final = {OK: "green", VIOLATED: "bold red", UNKNOWN: "yellow"}
 
@@ -41,7 +42,7 @@ _FIGURE_HEADINGS: Final = {
 
 
 def show_opening(
-    console: Console, scenario: Scenario, world: str, node_count: int, *, asks: bool = True
+    console: Console, scenario: Scenario, world: WorldName, node_count: int, *, asks: bool = True
 ) -> None:
     """Print the title of a scenario and, if ``asks`` is set, its question to the reader."""
     console.print()

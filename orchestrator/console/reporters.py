@@ -21,9 +21,10 @@ from paxos.checker import OK
 from paxos.events import Event, event_id_of, narrate
 from paxos.events.faults import OUTSIDE
 from paxos.events.subject import BUILT_IN, subject_of, subject_sentence
-from paxos.protocols import MULTI
+from paxos.protocols import ProtocolName
 from paxos.runner.run import RunRecord
 from paxos.scenario import Scenario
+from paxos.worlds import WorldName
 
 VERDICT: Final = -1
 """The verbosity at which only the verdict is printed."""
@@ -114,9 +115,9 @@ class Reporter:
     def on_processes_starting(self, node_count: int) -> None:
         """Report that a cluster of local processes is being started."""
 
-    def on_temporary_containers_starting(self, node_count: int, protocol: str) -> None:
+    def on_temporary_containers_starting(self, node_count: int, protocol: ProtocolName) -> None:
         """Report that containers are being started for one run."""
-        kind = "new disks" if protocol == MULTI.name else "unsafe settings"
+        kind = "new disks" if protocol == ProtocolName.MULTI else "unsafe settings"
         kind = self._series.classes.name if self._series.classes else kind
         self.say(f"Starting {node_count} temporary containers with {kind}, for this run only.")
 
@@ -129,7 +130,9 @@ class Reporter:
             for sentence in unavailable:
                 self.warn(sentence)
 
-    def on_run_start(self, scenario: Scenario, world: str, node_count: int, total: int) -> None:
+    def on_run_start(
+        self, scenario: Scenario, world: WorldName, node_count: int, total: int
+    ) -> None:
         """Introduce the next run, of a series that has ``total`` runs."""
 
     def on_first_step(self, instances: Sequence[int]) -> None:
@@ -224,7 +227,9 @@ class _SummaryReporter(VerdictReporter):
         else:
             report.show_next(console, results)
 
-    def _show_opening(self, scenario: Scenario, world: str, node_count: int, *, asks: bool) -> None:
+    def _show_opening(
+        self, scenario: Scenario, world: WorldName, node_count: int, *, asks: bool
+    ) -> None:
         report.show_opening(self._console, scenario, world, node_count, asks=asks)
         if self._series.classes is not None:
             self.say(self._series.classes.sentence)
@@ -249,7 +254,9 @@ class FlowReporter(_SummaryReporter):
 
     _HAS_GAP_ABOVE_FLOW = True
 
-    def on_run_start(self, scenario: Scenario, world: str, node_count: int, total: int) -> None:
+    def on_run_start(
+        self, scenario: Scenario, world: WorldName, node_count: int, total: int
+    ) -> None:
         self._show_opening(scenario, world, node_count, asks=self._series.alone)
 
     def on_run_end(self, scenario: Scenario, record: RunRecord, result: Result) -> None:
@@ -262,7 +269,9 @@ class FlowReporter(_SummaryReporter):
     def _show_flow(self, record: RunRecord, result: Result | None) -> str:
         """Print the message flow of a run, and return a sentence on what it leaves out."""
         violations = result.verdict.violations if result else ()
-        describe = multi_transcript_of if record.scenario.protocol == MULTI.name else transcript_of
+        describe = (
+            multi_transcript_of if record.scenario.protocol == ProtocolName.MULTI else transcript_of
+        )
         transcript = describe(
             record.scenario,
             _events_of(record),
@@ -289,7 +298,9 @@ class DemoReporter(FlowReporter):
 
     _HAS_GAP_ABOVE_FLOW = False
 
-    def on_run_start(self, scenario: Scenario, world: str, node_count: int, total: int) -> None:
+    def on_run_start(
+        self, scenario: Scenario, world: WorldName, node_count: int, total: int
+    ) -> None:
         title = f"{len(self._series.results) + 1}/{total}  {scenario.title}"
         self._console.print()
         self._console.rule(Text(title, "bold"), align="left")
@@ -305,7 +316,9 @@ class DemoReporter(FlowReporter):
 class RowReporter(FlowReporter):
     """The default style for several runs: a row for each, and a flow only for an unfinished one."""
 
-    def on_run_start(self, scenario: Scenario, world: str, node_count: int, total: int) -> None:
+    def on_run_start(
+        self, scenario: Scenario, world: WorldName, node_count: int, total: int
+    ) -> None:
         pass
 
     def on_run_end(self, scenario: Scenario, record: RunRecord, result: Result) -> None:
@@ -331,7 +344,9 @@ class EventReporter(_SummaryReporter):
     def on_processes_starting(self, node_count: int) -> None:
         self.say(f"Starting {node_count} processes.", "dim")
 
-    def on_run_start(self, scenario: Scenario, world: str, node_count: int, total: int) -> None:
+    def on_run_start(
+        self, scenario: Scenario, world: WorldName, node_count: int, total: int
+    ) -> None:
         self._printed_ids.clear()
         self._show_opening(scenario, world, node_count, asks=True)
 

@@ -3,6 +3,8 @@
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 
+from paxos.protocols import ProtocolName
+
 
 class RuleWords(NamedTuple):
     """What a rule means.
@@ -93,9 +95,9 @@ def violation_sentence(rules: Sequence[str]) -> str:
     return f"{text} Also, {RULE_WORDS['agreement'].failure}." if "agreement" in others else text
 
 
-def pages_sentence(protocol: str, guide: str) -> str:
+def pages_sentence(protocol: ProtocolName, guide: str) -> str:
     """Name the page that has a protocol's rules, and the one that explains the rest of a report."""
-    page = "multi-paxos" if protocol == "multi" else "paxos"
+    page = "multi-paxos" if protocol == ProtocolName.MULTI else "paxos"
     return (
         f"The rules 1a to 2b, Learn and Restart are in docs/explanation/{page}.md. "
         f"For the rest of this report, see {guide}."

@@ -20,8 +20,9 @@ from orchestrator.utils.enter import wait_for_enter
 from orchestrator.utils.errors import LabError
 from paxos.checker import merge
 from paxos.events import Event
-from paxos.protocols import MULTI
+from paxos.protocols import ProtocolName
 from paxos.runner.run import RunRecord
+from paxos.worlds import WorldName
 
 _POLL_S: Final = 0.2
 
@@ -48,7 +49,7 @@ def show_stop(console: Console, stop: Stop) -> None:
     )
     reached = [event for event in events if event.get("stop")]
     stop_count = sum(bool(step.look) for step in scenario.steps)
-    if scenario.protocol == MULTI.name:
+    if scenario.protocol == ProtocolName.MULTI:
         # The run is not checked yet, so the table must leave out the store.
         rows = list(closing_table(events, Facts(events), console.width, is_safe=False, when="now"))
         rows += _docker_commands(stop.cluster, stop.record.backend.members[:1], "record")
@@ -131,7 +132,7 @@ def _read_disks(cluster: Cluster, instances: Sequence[int]) -> dict[int, dict[st
 
 def _docker_commands(cluster: Cluster | None, nodes: Sequence[str], pattern: str) -> Iterator[Text]:
     """Yield a command for each node that prints the matching records of its volume, if it has one."""
-    if cluster is None or cluster.world != "docker":
+    if cluster is None or cluster.world != WorldName.DOCKER:
         return
     from orchestrator.backends.docker.cluster import DockerCluster  # noqa: PLC0415 - slow to load
 

@@ -12,6 +12,7 @@ from paxos.checker import OK, UNKNOWN, VIOLATED, Verdict
 from paxos.checker.multi.summary import counted
 from paxos.events.older_disk import older_disk_sentence
 from paxos.events.witnessed import NOT_CHECKED
+from paxos.protocols import ProtocolName
 
 _OWN_CODE: Final = "Paxos Lab's own protocol code"
 DEPARTED_SENTENCE: Final = f'Failed: a node did what {_OWN_CODE} would not do; see "Conformance".'
@@ -25,7 +26,7 @@ def result_sentences(verdict: Verdict) -> list[str]:
     if verdict.verdict == UNKNOWN:
         sentences.append("No violation was found, but the log cannot show that there was none.")
     elif not (verdict.is_part or verdict.not_checked or verdict.unchecked_rules):
-        unit = "slot" if verdict.protocol == "multi" else "instance"
+        unit = "slot" if verdict.protocol == ProtocolName.MULTI else "instance"
         sentences.append(
             f"In each {unit}, at most one value was chosen, only a proposed value was chosen, "
             "and no node learned any other."
@@ -82,7 +83,7 @@ def _rules_table(verdict: Verdict, width: int) -> str:
 def _replay_text(verdict: Verdict, width: int, *, is_verbose: bool) -> str:
     """Say whether the nodes did what our code does with the same inputs."""
     replay = verdict.conformance
-    if replay is None or (verdict.protocol == "multi" and not is_verbose):
+    if replay is None or (verdict.protocol == ProtocolName.MULTI and not is_verbose):
         return ""
     if verdict.departed or is_verbose:
         legend = f'(Conformance compares the log with {_OWN_CODE}, the "core".)'

@@ -23,6 +23,7 @@ from paxos.grading.exercises.clashes import clash_problem
 from paxos.grading.exercises.missing import missing_text
 from paxos.grading.usage import missing_or_uncalled
 from paxos.protocol import ROLES, Instance, Roles, Settings
+from paxos.protocols import ProtocolName
 from paxos.simulator.implementation import Implementation
 from paxos.user_classes.output import CallOutput
 
@@ -134,7 +135,7 @@ def running_parts(
     variant: str | None,
     classes: ClassesFile | None,
     *,
-    protocol: str = "single",
+    protocol: ProtocolName = ProtocolName.SINGLE,
     prints: bool = False,
 ) -> AbstractContextManager[Implementation]:
     """Return a context with the user's classes if there are any, or else with the variant's."""

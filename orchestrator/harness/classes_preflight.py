@@ -18,6 +18,7 @@ from orchestrator.utils.option_hints import option
 from paxos.checker import OK, check_lines
 from paxos.events.class_errors import REASON_PREFIX
 from paxos.events.rules import OWN_CLASSES
+from paxos.protocols import ProtocolName
 from paxos.scenario import model as do
 from paxos.simulator.player import SimulatedRun, play
 
@@ -88,7 +89,7 @@ def pass_caveat(classes: ClassesFile) -> str:
 
 
 def _check_kind(scenario: do.Scenario) -> None:
-    if scenario.protocol == "multi":
+    if scenario.protocol == ProtocolName.MULTI:
         problem = f"runs Multi-Paxos, but {option('classes')} applies only to single-decree Paxos"
     elif scenario.variant not in {None, OWN_CLASSES}:
         problem = f"runs the broken variant {scenario.variant}, so it cannot run your classes"

@@ -10,7 +10,8 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.option_hints import local_processes
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.protocol_errors import need_single
-from paxos.protocols import MULTI
+from paxos.protocols import ProtocolName
+from paxos.worlds import WorldName
 
 
 class ClusterCache:
@@ -29,7 +30,7 @@ class ClusterCache:
         self, paths: LabPaths, spec: ClusterSpec, reporter: Reporter, *, keeps_disks: bool
     ) -> None:
         """Start local processes, or connect to containers. No cluster may be open."""
-        if spec.world == "local":
+        if spec.world == WorldName.LOCAL:
             from orchestrator.backends.local.cluster import LocalCluster  # noqa: PLC0415 - loaded only if used
 
             reporter.on_processes_starting(spec.node_count)
@@ -76,6 +77,8 @@ def _open_containers(paths: LabPaths, spec: ClusterSpec, reporter: Reporter) -> 
     if spec.disks is DiskUse.TEMPORARY:
         reporter.on_temporary_containers_starting(spec.node_count, spec.protocol)
         return start_temporary(paths, spec, reporter.show_progress, is_tracked=True)
-    if not spec.is_throwaway and containers_protocol(spec.node_count) == MULTI.name:
-        need_single("a single-decree scenario", MULTI.name, f"run it on {local_processes()}")
+    if not spec.is_throwaway and containers_protocol(spec.node_count) == ProtocolName.MULTI:
+        need_single(
+            "a single-decree scenario", ProtocolName.MULTI, f"run it on {local_processes()}"
+        )
     return DockerCluster(paths, spec.node_count, layout=layout_for(spec), is_tracked=True)

@@ -9,15 +9,16 @@ from orchestrator.backends.spec import ClusterSpec
 from orchestrator.harness.planned_run import has_disk_faults, needs_own_cluster
 from orchestrator.utils.classes_file import ClassesFile
 from paxos.events.rules import OWN_CLASSES
-from paxos.protocols import MULTI
+from paxos.protocols import ProtocolName
 from paxos.scenario import Scenario
+from paxos.worlds import WorldName
 
 
 @dataclass(frozen=True, slots=True)
 class ClusterOptions:
     """The user's ``--world`` and ``--nodes``, and the classes that the scenarios run."""
 
-    world: str | None = None
+    world: WorldName | None = None
     counts: Sequence[int] = ()
     classes: ClassesFile | None = None
 
@@ -85,7 +86,7 @@ class ClusterChoice:
         skipped: the scenario's other sizes, if they are left out for lack of containers.
     """
 
-    world: str
+    world: WorldName
     counts: Sequence[int]
     reason: WorldReason
     skipped: Sequence[int] = ()
@@ -109,18 +110,18 @@ def choose_cluster(
     current = clusters.current
     if current and not current.is_ordinary_docker and not obstacle_to(current, options, scenario):
         # Local processes of a scenario's other sizes need no `up`, so they run too.
-        own_size = [current.node_count] if current.world == "docker" else []
+        own_size = [current.node_count] if current.world == WorldName.DOCKER else []
         return ClusterChoice(current.world, counts or own_size, WorldReason.CURRENT_CLUSTER)
-    if options.world == "docker":
+    if options.world == WorldName.DOCKER:
         return _requested_containers(clusters, options, scenario)
     if options.world is not None:
         return ClusterChoice(options.world, counts, WorldReason.REQUESTED)
     if options.classes:
-        return ClusterChoice("local", counts, WorldReason.USERS_CLASSES)
-    if scenario.protocol == MULTI.name:
-        return ClusterChoice("local", counts, WorldReason.NEW_DISKS)
+        return ClusterChoice(WorldName.LOCAL, counts, WorldReason.USERS_CLASSES)
+    if scenario.protocol == ProtocolName.MULTI:
+        return ClusterChoice(WorldName.LOCAL, counts, WorldReason.NEW_DISKS)
     if needs_own_cluster(scenario):
-        return ClusterChoice("local", counts, WorldReason.UNSAFE_NODES)
+        return ClusterChoice(WorldName.LOCAL, counts, WorldReason.UNSAFE_NODES)
     return _running_containers_or_local(clusters.ordinary_containers, options, scenario)
 
 
@@ -135,23 +136,25 @@ def _requested_containers(
         # Usually only some sizes exist, because `make up` creates one cluster at a time.
         sizes = [count for count in scenario.node_counts if count in clusters.existing_sizes]
         skipped = _other_sizes(scenario, sizes) if sizes else []
-        return ClusterChoice("docker", sizes, WorldReason.REQUESTED, skipped)
-    return ClusterChoice("docker", options.counts, WorldReason.REQUESTED)
+        return ClusterChoice(WorldName.DOCKER, sizes, WorldReason.REQUESTED, skipped)
+    return ClusterChoice(WorldName.DOCKER, options.counts, WorldReason.REQUESTED)
 
 
 def _running_containers_or_local(
     running: Sequence[ClusterSpec], options: ClusterOptions, scenario: Scenario
 ) -> ClusterChoice:
     if not running:
-        return ClusterChoice("local", options.counts, WorldReason.NO_CONTAINERS)
+        return ClusterChoice(WorldName.LOCAL, options.counts, WorldReason.NO_CONTAINERS)
     fitting = [spec for spec in running if spec.node_count in options.sizes_for(scenario)]
     if not fitting:
-        return ClusterChoice("local", options.counts, WorldReason.CONTAINERS_OF_OTHER_SIZE)
-    sizes = [spec.node_count for spec in fitting if spec.protocol != MULTI.name]
+        return ClusterChoice(WorldName.LOCAL, options.counts, WorldReason.CONTAINERS_OF_OTHER_SIZE)
+    sizes = [spec.node_count for spec in fitting if spec.protocol != ProtocolName.MULTI]
     if not sizes:
-        return ClusterChoice("local", options.counts, WorldReason.CONTAINERS_OF_OTHER_PROTOCOL)
+        return ClusterChoice(
+            WorldName.LOCAL, options.counts, WorldReason.CONTAINERS_OF_OTHER_PROTOCOL
+        )
     skipped = [] if options.counts else _other_sizes(scenario, sizes)
-    return ClusterChoice("docker", sizes, WorldReason.CONTAINERS_ARE_UP, skipped)
+    return ClusterChoice(WorldName.DOCKER, sizes, WorldReason.CONTAINERS_ARE_UP, skipped)
 
 
 def _other_sizes(scenario: Scenario, sizes: Sequence[int]) -> list[int]:
@@ -162,9 +165,9 @@ def obstacle_to(
     cluster: ClusterSpec, options: ClusterOptions, scenario: Scenario
 ) -> Obstacle | None:
     """Return the reason why a scenario cannot use a running cluster, or ``None`` if it can."""
-    if scenario.protocol == MULTI.name:
+    if scenario.protocol == ProtocolName.MULTI:
         return Obstacle.NEEDS_NEW_DISKS
-    if cluster.protocol == MULTI.name:
+    if cluster.protocol == ProtocolName.MULTI:
         return Obstacle.OTHER_PROTOCOL
     if not can_run_classes(scenario):
         return Obstacle.NEEDS_VARIANT
@@ -185,4 +188,4 @@ def obstacle_to(
 
 def can_run_classes(scenario: Scenario) -> bool:
     """Return whether a user's classes can replace the code that a scenario names."""
-    return scenario.protocol != MULTI.name and scenario.variant in {None, OWN_CLASSES}
+    return scenario.protocol != ProtocolName.MULTI and scenario.variant in {None, OWN_CLASSES}

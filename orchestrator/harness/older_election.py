@@ -7,6 +7,7 @@ from orchestrator.harness.dry_run import rehearse
 from paxos.runner.errors import NotPossible
 from paxos.scenario import Scenario
 from paxos.simulator.multi.election_choice import leaves_election_open
+from paxos.worlds import WorldName
 
 
 def older_election_advice(scenario: Scenario, members: tuple[str, ...], seed: int) -> str:
@@ -14,7 +15,7 @@ def older_election_advice(scenario: Scenario, members: tuple[str, ...], seed: in
     # Variants and manual delivery never have a pre-vote.
     if not leaves_election_open(scenario) or scenario.variant or scenario.manual:
         return ""
-    cluster = Membership("sim", members)
+    cluster = Membership(WorldName.SIM, members)
     try:
         if rehearse(replace(scenario, pre_vote=False), cluster, seed):
             return ""

@@ -4,9 +4,10 @@ from dataclasses import dataclass
 
 from orchestrator.backends.spec import ClusterSpec, DiskUse, code_of
 from orchestrator.utils.classes_file import ClassesFile
-from paxos.protocols import MULTI
+from paxos.protocols import ProtocolName
 from paxos.scenario import Scenario
 from paxos.scenario.model import DiskFault
+from paxos.worlds import WorldName
 
 
 @dataclass(frozen=True, slots=True)
@@ -18,12 +19,12 @@ class PlannedRun:
 
 
 def plan_run(
-    scenario: Scenario, world: str, node_count: int, classes: ClassesFile | None = None
+    scenario: Scenario, world: WorldName, node_count: int, classes: ClassesFile | None = None
 ) -> PlannedRun:
     """Plan a run on the ordinary cluster, or on a temporary one if the scenario needs that."""
     if not (classes or needs_own_cluster(scenario)):
         return PlannedRun(scenario, ClusterSpec(world, node_count))
-    is_multi = scenario.protocol == MULTI.name
+    is_multi = scenario.protocol == ProtocolName.MULTI
     disk_faults = has_disk_faults(scenario)
     spec = ClusterSpec(
         world,
@@ -46,7 +47,7 @@ def needs_own_cluster(scenario: Scenario) -> bool:
     A Multi-Paxos scenario always needs new disks, because its replicated log must start at slot 1.
     """
     is_unsafe = scenario.variant or scenario.manual or scenario.quorums or has_disk_faults(scenario)
-    return bool(is_unsafe) or scenario.protocol == MULTI.name
+    return bool(is_unsafe) or scenario.protocol == ProtocolName.MULTI
 
 
 def has_disk_faults(scenario: Scenario) -> bool:

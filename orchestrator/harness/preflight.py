@@ -15,9 +15,10 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.option_hints import option
 from paxos.scenario import model as do
 from paxos.scenario.multi.actions import NewDisk, RestoreDisk
+from paxos.worlds import WorldName
 
 ONLY_VIRTUAL: Final = (
-    f"only the simulator can recover a node during a run; use {option('world', 'sim')}"
+    f"only the simulator can recover a node during a run; use {option('world', WorldName.SIM)}"
 )
 _SEEDS: Final = range(3)
 
@@ -41,7 +42,7 @@ class NodesUnavailable(LabError):
         )
         self.lack = f"{scenario.name} needs {needs}."
         self.way_out = (
-            f"The simulator always has all nodes ({option('world', 'sim')}). "
+            f"The simulator always has all nodes ({option('world', WorldName.SIM)}). "
             f"{membership.repair_advice()}"
         )
         super().__init__(f"{self.lack} Nothing was run. {self.way_out}")

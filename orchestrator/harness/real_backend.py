@@ -28,7 +28,7 @@ from orchestrator.results.journal import Journal
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.signals import undisturbed
 from paxos.events import Event, event_id_of
-from paxos.protocols import MULTI
+from paxos.protocols import ProtocolName
 from paxos.runner.backend import KILLED, MS, SECOND, Backend, Position
 from paxos.runner.multi.interfaces import MultiInterfaces
 from paxos.runner.outcomes import ClientAnswer, Exit
@@ -163,7 +163,7 @@ class RealBackend(WatchedBackend):
         self._armed_power: dict[str, bool] = {}
         self._store = None
         self._replacer = None
-        if cluster.membership.protocol == MULTI.name:
+        if cluster.membership.protocol == ProtocolName.MULTI:
             self._store = KvCalls(clients, watch, self._answered, manual=manual)
             log_disk = partial(write_disk_read, cluster, self.journal)
             self._replacer = RealReplacing(cluster, clients, watch, self._answered, log_disk)

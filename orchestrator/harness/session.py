@@ -33,6 +33,7 @@ from paxos.events import Event
 from paxos.runner.errors import is_timeout
 from paxos.runner.run import RunRecord
 from paxos.scenario import Scenario
+from paxos.worlds import WorldName
 
 if TYPE_CHECKING:
     from orchestrator.harness.outside.changes import OutsideChanges
@@ -46,7 +47,7 @@ def default_state_hints(spec: ClusterSpec) -> ClusterHints | None:
     if spec.is_throwaway:
         return None
     return ClusterHints(
-        spec.world if spec.world == "local" else None,
+        spec.world if spec.world == WorldName.LOCAL else None,
         None if spec.node_count == DEFAULT_NODE_COUNT else spec.node_count,
     )
 
@@ -192,7 +193,7 @@ class Session:
     def _run_and_save(self, scenario: Scenario, spec: ClusterSpec) -> tuple[Result, RunRecord]:
         """Run a scenario on its cluster, then save and check its log."""
         run = new_run_name(self.paths, scenario.name)
-        if spec.world == "sim":
+        if spec.world == WorldName.SIM:
             return self._play_sim(scenario, spec.node_count, run)
         if any(is_virtual(step.action) for step in scenario.steps):
             raise LabError(ONLY_VIRTUAL)
@@ -283,9 +284,9 @@ class Session:
         return self._clusters.prepare_run(self._reporter)
 
 
-def _outside_changes(world: str) -> type[OutsideChanges] | None:
+def _outside_changes(world: WorldName) -> type[OutsideChanges] | None:
     """Return the class that records a user's Docker commands, if the nodes are containers."""
-    if world != "docker":
+    if world != WorldName.DOCKER:
         return None
     from orchestrator.harness.outside import changes  # noqa: PLC0415 - slow to load
 

@@ -14,7 +14,7 @@ from orchestrator.console.stops import Stop
 from orchestrator.harness.real_backend import RealBackend
 from orchestrator.harness.step_limits import CLIENT_TIMEOUT_MS, STEPPING_TIMEOUT_MS
 from orchestrator.utils.errors import LabError
-from paxos.protocols import SINGLE
+from paxos.protocols import ProtocolName
 from paxos.runner.backend import MS, SECOND
 from paxos.runner.errors import StepFailed
 from paxos.runner.run import RunRecord
@@ -68,7 +68,7 @@ def _slow_retries(cluster: Cluster, clients: Clients, record: RunRecord) -> Iter
     backend = record.backend
     instances = record.instances.values()
     assert isinstance(backend, RealBackend), "only real nodes run during a stop"
-    if record.scenario.protocol != SINGLE.name or backend.manual:
+    if record.scenario.protocol != ProtocolName.SINGLE or backend.manual:
         yield
         return
     usual_settings = {node: initial | backend.settings for node, initial in record.settings.items()}

@@ -5,6 +5,7 @@ from typing import Final
 
 from orchestrator.utils.errors import LabError
 from paxos import variant_lookup
+from paxos.protocols import ProtocolName
 from paxos.simulator.implementation import Implementation
 from paxos.variants import UnknownVariant
 
@@ -17,7 +18,9 @@ def new_seed() -> int:
     return secrets.randbelow(MOST_SEED) + 1
 
 
-def implementation_of(variant: str | None, *, protocol: str = "single") -> Implementation:
+def implementation_of(
+    variant: str | None, *, protocol: ProtocolName = ProtocolName.SINGLE
+) -> Implementation:
     """Return the classes of the correct protocol, or of the broken variant with this name.
 
     Raises:

@@ -8,13 +8,13 @@ from orchestrator.backends.spec import ClusterSpec
 from orchestrator.live.refusal import Refusal
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
-from paxos.protocols import MULTI, PROTOCOL_NAMES, protocol_info
+from paxos.protocols import PROTOCOL_NAMES, ProtocolName, protocol_info
 
 
 class Choice(NamedTuple):
     """The implementation that a run's nodes use. ``variant`` is empty for the correct one."""
 
-    protocol: str
+    protocol: ProtocolName
     variant: str = ""
 
 
@@ -31,16 +31,16 @@ def read_choice(data: Mapping[str, Any], variant_names: Sequence[str]) -> Choice
     variant = data.get("variant")
     if protocol is None and variant is None:
         return None
-    if variant is not None and protocol != MULTI.name:
+    if variant is not None and protocol != ProtocolName.MULTI:
         raise Refusal(400, 'A live run can have a variant only with "protocol": "multi".')
     if not isinstance(protocol, str) or protocol not in PROTOCOL_NAMES:
         raise Refusal(400, f"Unknown protocol {protocol!r:.60}; use {' or '.join(PROTOCOL_NAMES)}.")
     if variant is None:
-        return Choice(protocol)
+        return Choice(ProtocolName(protocol))
     if not isinstance(variant, str) or variant not in variant_names:
         names = ", ".join(variant_names)
         raise Refusal(400, f"Unknown variant {variant!r:.60}; use one of {names}.")
-    return Choice(protocol, variant)
+    return Choice(ProtocolName.MULTI, variant)
 
 
 def check_containers_run(spec: ClusterSpec, choice: Choice | None) -> None:

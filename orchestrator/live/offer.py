@@ -20,7 +20,8 @@ from orchestrator.utils.command_hints import typed
 from orchestrator.utils.container import IN_CONTAINER
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
-from paxos.protocols import MULTI, SINGLE, protocol_info
+from paxos.protocols import ProtocolName, protocol_info
+from paxos.worlds import WorldName
 
 _THROWAWAY_NOTE: Final = (
     "They start on empty, throwaway disks, so the next run knows none of their data. "
@@ -43,9 +44,9 @@ class Offer:
 
     available: bool
     why: str
-    world: str | None = None
+    world: WorldName | None = None
     members: tuple[str, ...] = ()
-    protocol: str = field(default=SINGLE.name, kw_only=True)
+    protocol: ProtocolName = field(default=ProtocolName.SINGLE, kw_only=True)
     has_choice: bool = field(default=False, kw_only=True)
 
     def as_state(self, phase: str = "none") -> dict[str, Any]:
@@ -86,11 +87,11 @@ class WantedCluster:
     def __init__(
         self,
         paths: LabPaths,
-        world: str | None,
+        world: WorldName | None,
         node_count: int | None,
         *,
         disk_faults: bool = False,
-        protocol: str = SINGLE.name,
+        protocol: ProtocolName = ProtocolName.SINGLE,
         is_strict: bool = False,
     ) -> None:
         self._paths = paths
@@ -100,16 +101,14 @@ class WantedCluster:
         self._protocol = protocol
         self._is_strict = is_strict
         self.own_nodes = ClusterSpec(
-            "docker" if disk_faults and world != "local" else "local",
+            WorldName.DOCKER if disk_faults and world != WorldName.LOCAL else WorldName.LOCAL,
             node_count or DEFAULT_NODE_COUNT,
             protocol=protocol,
             disks=DiskUse.THROWAWAY,
         )
         """The nodes that a run creates if it uses no cluster that is up."""
-        self._up_command = f"`{ClusterHints('docker', node_count, protocol).up}`"
-        local = (
-            f"; `{ClusterHints('local', node_count, protocol).make('web')}` uses local processes"
-        )
+        self._up_command = f"`{ClusterHints(WorldName.DOCKER, node_count, protocol).up}`"
+        local = f"; `{ClusterHints(WorldName.LOCAL, node_count, protocol).make('web')}` uses local processes"
         self._start_hint = typed(
             f"{self._up_command} starts a cluster{'' if IN_CONTAINER else local}"
         )
@@ -127,7 +126,7 @@ class WantedCluster:
     def throwaway_up(self) -> ClusterSpec | None:
         """Return the current cluster if it consists of throwaway containers."""
         cluster = self.current()
-        if cluster and cluster.world == "docker" and cluster.spec.is_throwaway:
+        if cluster and cluster.world == WorldName.DOCKER and cluster.spec.is_throwaway:
             return cluster.spec
         return None
 
@@ -137,7 +136,7 @@ class WantedCluster:
         Raises:
             LabError: Docker was requested, and no cluster is up.
         """
-        if self._world == "local" or self._disk_faults:
+        if self._world == WorldName.LOCAL or self._disk_faults:
             return None
         try:
             return self._up()
@@ -155,15 +154,15 @@ class WantedCluster:
                 members = Layout(spec.node_count).members
                 return Offer(True, why, spec.world, members, protocol=spec.protocol)
         count = self._count or DEFAULT_NODE_COUNT
-        world = "docker"
+        world = WorldName.DOCKER
         up = None
         protocol = self._protocol
         local = (
             f"A live run starts {count} local processes, and stops them when it ends. "
             f"{_THROWAWAY_NOTE}"
         )
-        if self._world == "local":
-            world = "local"
+        if self._world == WorldName.LOCAL:
+            world = WorldName.LOCAL
             why = local
         elif self._disk_faults:
             if not engine_answers():
@@ -181,13 +180,13 @@ class WantedCluster:
                 instead = f"To use Docker containers instead, run {self._up_command} first."
                 if problem := engine_problem():
                     instead = f"Containers were not checked ({problem})."
-                world = "local"
+                world = WorldName.LOCAL
                 why = f"{local} {typed(instead)}"
             else:
                 count = up.node_count
                 why = f"A cluster of {count} containers is up."
                 protocol = up.protocol
-        if protocol == MULTI.name:
+        if protocol == ProtocolName.MULTI:
             why += " The nodes run Multi-Paxos." if up else " The default protocol is Multi-Paxos."
         members = Layout(count).members
         return Offer(True, why, world, members, protocol=protocol, has_choice=up is None)

@@ -95,6 +95,7 @@ from paxos.scenario.multi.actions import (
     Retry,
     Workload,
 )
+from paxos.worlds import WorldName
 
 if TYPE_CHECKING:
     from orchestrator.harness.outside.reconciler import Reconciler
@@ -304,7 +305,7 @@ class LiveRun:
         """Return the fields of ``live.json`` that need no call to a node or to Docker."""
         conditions = self._last_conditions
         world = self._cluster.world
-        node_kind = "containers" if world == "docker" else "local processes"
+        node_kind = "containers" if world == WorldName.DOCKER else "local processes"
         membership = self._cluster.membership
         protocol = protocol_info(membership.protocol)
         summary = (
@@ -489,7 +490,7 @@ class LiveRun:
             for name, value in self._backend.settings.items()
             if any(initial.get(name) != value for initial in self._record.settings.values())
         ]
-        local_nodes = self._cluster.members if self._cluster.world == "local" else ()
+        local_nodes = self._cluster.members if self._cluster.world == WorldName.LOCAL else ()
         return {
             **({"log_failure": failure} if (failure := self.recorder.log_failure) else {}),
             "conditions": conditions,
@@ -831,7 +832,7 @@ class LiveRun:
 
 def _earlier_faults(cluster: Cluster) -> EarlierFaults | None:
     """Note the faults of a cluster of containers. Only containers need the slow Docker SDK."""
-    if cluster.world != "docker":
+    if cluster.world != WorldName.DOCKER:
         return None
     from orchestrator.backends.docker.cluster import DockerCluster  # noqa: PLC0415
     from orchestrator.live.earlier_faults import EarlierFaults  # noqa: PLC0415

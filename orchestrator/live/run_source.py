@@ -10,6 +10,7 @@ from orchestrator.live.bells import Bells
 from orchestrator.live.offer import WantedCluster
 from orchestrator.utils.container import need_host
 from orchestrator.utils.paths import LabPaths
+from paxos.worlds import WorldName
 
 if TYPE_CHECKING:
     from orchestrator.admin.records.disks import Disks
@@ -34,7 +35,7 @@ def start_run(
     from orchestrator.backends.rpc import Clients
     from orchestrator.live.run import LiveRun
 
-    if spec.world == "docker":
+    if spec.world == WorldName.DOCKER:
         cluster = _containers(paths, spec, is_new=is_new)
     elif spec.is_throwaway and not is_new and is_borrowed(paths, spec):
         # The daemon that a scenario starts after borrowing a cluster continues on its disks.
@@ -63,7 +64,7 @@ def _containers(paths: LabPaths, spec: ClusterSpec, *, is_new: bool) -> Cluster:
     count = spec.node_count
     if not spec.is_throwaway:
         # This raises an error with the next command if they are not up.
-        WantedCluster(paths, "docker", count, protocol=spec.protocol).containers_up()
+        WantedCluster(paths, WorldName.DOCKER, count, protocol=spec.protocol).containers_up()
         return DockerCluster(paths, count, is_tracked=True)
     if is_new or spec not in inventory.throwaway_containers(paths).values():
         return start_temporary(paths, spec, lambda _step: None, is_tracked=True)

@@ -16,7 +16,7 @@ from orchestrator.live.wait_conditions import WaitSteps
 from orchestrator.scenarios.writing import schema_comment
 from orchestrator.utils.terminal import escaped
 from paxos.checker import Verdict
-from paxos.protocols import MULTI, SINGLE
+from paxos.protocols import ProtocolName
 from paxos.scenario import Scenario, Step
 from paxos.scenario import model as do
 
@@ -40,7 +40,11 @@ class Notes:
     """A record of a live run's commands, in order."""
 
     def __init__(
-        self, members: tuple[str, ...], *, manual: bool = False, protocol: str = SINGLE.name
+        self,
+        members: tuple[str, ...],
+        *,
+        manual: bool = False,
+        protocol: ProtocolName = ProtocolName.SINGLE,
     ) -> None:
         self._protocol = protocol
         self._manual = manual
@@ -109,9 +113,9 @@ class Notes:
                 "If two proposals raced, the other one may win this time."
             ),
         }
-        if self._protocol == MULTI.name:
+        if self._protocol == ProtocolName.MULTI:
             del data["instances"]
-            head = {"version": do.VERSION, "protocol": MULTI.name}
+            head = {"version": do.VERSION, "protocol": ProtocolName.MULTI.value}
             return head | data | _MULTI_TEXTS
         return data
 

@@ -35,11 +35,12 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from paxos.events.multi.slots import slot_name
 from paxos.events.wording import display_text
-from paxos.protocols import SINGLE
+from paxos.protocols import ProtocolName
 from paxos.runner.script import row_names
 from paxos.scenario import model as do
 from paxos.scenario import verbs
 from paxos.scenario.multi.actions import Applied
+from paxos.worlds import WorldName
 
 if TYPE_CHECKING:
     from orchestrator.admin.records.disks import Disks
@@ -112,7 +113,7 @@ class Daemon:
             run_owner = LiveClient(
                 self.live.run,
                 # Containers that were already up keep their protocol.
-                replace(spec, protocol=state.get("protocol", SINGLE.name)),
+                replace(spec, protocol=ProtocolName(state.get("protocol", ProtocolName.SINGLE))),
                 os.getpid(),
                 *self.address,
                 is_of_web_ui=self._is_of_web_ui,
@@ -373,12 +374,12 @@ def _describe(answer: Answer, details: Mapping[str, Any]) -> str:
 
 def _code_check(owner: LiveClient) -> Callable[[], str]:
     """Return a function that gives the warning, or "", for a run that has just started."""
-    if owner.world == "docker" and not owner.is_of_web_ui:
+    if owner.world == WorldName.DOCKER and not owner.is_of_web_ui:
         from orchestrator.backends.docker.images import container_code  # noqa: PLC0415 - slow to load
 
         return partial(container_code.containers_warning, owner.spec)
     hints = ClusterHints(owner.world, owner.node_count, owner.protocol)
     start = "repeat your `up` command" if owner.spec.is_throwaway else f"`{hints.up}`"
     remedy = f"run `{hints.make('down')}` and then {start}"
-    code = _local_code() if owner.world == "local" else current_code()
+    code = _local_code() if owner.world == WorldName.LOCAL else current_code()
     return partial(outdated_warning, [code], "restart `make web`" if owner.is_of_web_ui else remedy)

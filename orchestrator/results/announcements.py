@@ -28,6 +28,8 @@ from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.system import is_running
 from paxos.events import Event, encode
 from paxos.events.rules import OWN_CLASSES
+from paxos.protocols import ProtocolName
+from paxos.worlds import WorldName
 
 if TYPE_CHECKING:
     # `status` and `state` read the announcements, and these modules are slow to import.
@@ -221,7 +223,7 @@ def running_scenarios(paths: LabPaths) -> list[RunningScenario]:
     for name in reversed(_ids(folder)):
         description = object_in(folder / name / _DESCRIPTION_FILE)
         # The description may be damaged, or from another release.
-        with contextlib.suppress(OSError, TypeError, KeyError):
+        with contextlib.suppress(OSError, TypeError, KeyError, ValueError):
             if description["state"] == "running" and in_use(folder / name):
                 cluster = _read_cluster(description["cluster"])
                 feed = folder / name / FEED_FILE
@@ -247,9 +249,9 @@ def _cluster_record(spec: ClusterSpec) -> dict[str, Any]:
 def _read_cluster(record: dict[str, Any]) -> ClusterSpec:
     variant = record["variant"]
     return ClusterSpec(
-        record["world"],
+        WorldName(record["world"]),
         record["node_count"],
-        protocol=record["protocol"],
+        protocol=ProtocolName(record["protocol"]),
         code=ClassesCode() if variant == OWN_CLASSES else code_of(variant, None),
         disks=DiskUse[record["disks"]],
         manual=record["manual"],

@@ -22,6 +22,7 @@ from orchestrator.results.streaming.live_verdict import Coverage, LiveVerdict
 from orchestrator.utils import interpreter
 from paxos.check import check_and_explain_path, conformance_of, not_applicable
 from paxos.checker import Verdict
+from paxos.protocols import ProtocolName
 
 _MIN_PAUSE_S: Final = 0.4
 
@@ -40,7 +41,7 @@ def check_and_explain(folder: Path, *, is_long: bool) -> tuple[Verdict, dict[str
     """
     with replaying(folder) if is_long else contextlib.nullcontext() as replay:
         verdict, explanations = check_and_explain_path(folder)
-        if verdict.protocol == "multi":
+        if verdict.protocol == ProtocolName.MULTI:
             return verdict.with_conformance(not_applicable()), explanations
         conformance = None if replay is None else replay.result()
     return verdict.with_conformance(conformance or conformance_of(folder)), explanations

@@ -12,7 +12,7 @@ from paxos.checker.input.reader import collect
 from paxos.checker.multi.check import check
 from paxos.checker.multi.start import Start
 from paxos.events import Event
-from paxos.protocols import MULTI
+from paxos.protocols import ProtocolName
 from paxos.runner.backend import Position
 from paxos.runner.run import RunRecord
 from paxos.scenario.end_state import Disk, EndState, Proposal
@@ -29,7 +29,7 @@ def end_state(record: RunRecord, merged: Sequence[Event]) -> EndState:
     incomplete = tuple(node for node in present if not nodes[node].is_complete)
     events = _up_to(record.after_steps, merged)
     log = collect(events)
-    if record.scenario.protocol == MULTI.name:
+    if record.scenario.protocol == ProtocolName.MULTI:
         checked = check(log, start=Start(record.initial_stores, **record.kept_disks))
         epochs = checked.summary.voters
         return EndState(voters=epochs[-1][1] if epochs else checked.members, incomplete=incomplete)

@@ -19,7 +19,7 @@ from orchestrator.results.whole_run import StoredRuns, WholeRun
 from orchestrator.utils.json_io import object_in
 from orchestrator.utils.locks import lock
 from paxos.events.witnessed import NOT_CHECKED
-from paxos.protocols import MULTI
+from paxos.protocols import ProtocolName
 
 _NAME: Final = re.compile(r"(\d{8}-\d{6})-.+")
 UNFINISHED: Final = "unfinished"
@@ -129,7 +129,7 @@ def is_partly_checked(verdict: Mapping[str, Any]) -> bool:
     Malformed content is tolerated.
     """
     # A Multi-Paxos log is always the nodes' own, so its unchecked rules have other reasons.
-    if verdict.get("protocol") == MULTI.name:
+    if verdict.get("protocol") == ProtocolName.MULTI:
         return False
     rules = verdict.get("rules")
     return isinstance(rules, dict) and any(

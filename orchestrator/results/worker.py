@@ -29,7 +29,7 @@ from paxos.checker.gaps import Uncertainty
 from paxos.checker.results.checking import check_log
 from paxos.checker.results.explanations import ALSO
 from paxos.events import LogFormatError
-from paxos.protocols import MULTI
+from paxos.protocols import ProtocolName
 
 CONFORMANCE: Final = "conformance"
 """The job that replays a run directory through the protocol core."""
@@ -197,7 +197,7 @@ def serve(feed: BinaryIO, requests: BinaryIO, answers: BinaryIO) -> None:
         run_description = request["table"]
         checker_class = (
             MultiIncrementalChecker
-            if run_description.get("protocol") == MULTI.name
+            if run_description.get("protocol") == ProtocolName.MULTI
             else IncrementalChecker
         )
         checker = checker or checker_class(feed, tuple(run_description["members"]))

@@ -30,6 +30,7 @@ from paxos.events.multi.rules import LOG_RULES
 from paxos.runner import run_table
 from paxos.runner.run import RunRecord
 from paxos.scenario import Finding, IndexedEvents, Run, check_expectations
+from paxos.worlds import WorldName
 
 ALL_STEPS: Final = "every step came to its end"
 
@@ -38,7 +39,7 @@ class Place(Protocol):
     """The cluster on which a run took place: containers, local processes or the simulator."""
 
     @property
-    def world(self) -> str:
+    def world(self) -> WorldName:
         """The world's name."""
 
     @property

@@ -21,6 +21,7 @@ from orchestrator.trial.targets.container import WITHOUT_RELAYS, Container
 from orchestrator.utils.container import need_host
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.signals import undisturbed
+from paxos.worlds import WorldName
 
 _CALL_LIMIT_S: Final = 30
 _POLL_S: Final = 0.05
@@ -30,7 +31,7 @@ _POLL_S: Final = 0.05
 class DirectoryContents:
     """A :class:`~orchestrator.trial.targets.base.Program` whose nodes are containers."""
 
-    world = "docker"
+    world = WorldName.DOCKER
 
     rack: TrialResources
     image_id: str

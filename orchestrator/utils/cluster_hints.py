@@ -9,7 +9,8 @@ from dataclasses import dataclass, replace
 from typing import Final
 
 from orchestrator.utils import container
-from paxos.protocols import SINGLE, protocol_info
+from paxos.protocols import ProtocolName, protocol_info
+from paxos.worlds import WorldName
 
 _DEFAULT_NODE_COUNT: Final = 5
 _TAKE_PROTOCOL: Final = frozenset({"up", "web"})
@@ -20,9 +21,9 @@ _TAKE_PROTOCOL: Final = frozenset({"up", "web"})
 class ClusterHints:
     """The known settings of the cluster that the user means. ``None`` leaves a setting out."""
 
-    world: str | None = None
+    world: WorldName | None = None
     node_count: int | None = None
-    protocol: str = SINGLE.name
+    protocol: ProtocolName = ProtocolName.SINGLE
 
     def make(self, target: str, node: str | None = None) -> str:
         """Return the command that applies a make target to this cluster, or to one of its nodes."""
@@ -35,20 +36,21 @@ class ClusterHints:
     def up(self) -> str:
         """The command that starts this cluster, without the settings that are its defaults."""
         # The lab container cannot keep local processes running.
-        world = None if self.world == "docker" or container.IN_CONTAINER else self.world
+        world = None if self.world == WorldName.DOCKER or container.IN_CONTAINER else self.world
         count = None if self.node_count == _DEFAULT_NODE_COUNT else self.node_count
         return ClusterHints(world, count, self.protocol).make("up")
 
     def how_to_start(self) -> str:
         """Return a clause that says how to start the cluster, in each world that is possible."""
-        local, docker = (replace(self, world=world).up for world in ("local", "docker"))
-        if self.world == "docker" or container.IN_CONTAINER:
+        local = replace(self, world=WorldName.LOCAL).up
+        docker = replace(self, world=WorldName.DOCKER).up
+        if self.world == WorldName.DOCKER or container.IN_CONTAINER:
             return f"start containers with `{docker}`"
-        if self.world == "local":
+        if self.world == WorldName.LOCAL:
             return f"start local processes with `{local}`"
         return f"start local processes with `{local}`, or containers with `{docker}`"
 
-    def how_to_switch(self, protocol: str) -> str:
+    def how_to_switch(self, protocol: ProtocolName) -> str:
         """Return a clause that says how to restart the running cluster with another protocol."""
         up = replace(self, protocol=protocol).up
         return (

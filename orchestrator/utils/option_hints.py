@@ -3,6 +3,7 @@
 import os
 
 from orchestrator.utils.command_hints import typed
+from paxos.worlds import WorldName
 
 
 def option(name: str, value: object = None) -> str:
@@ -27,7 +28,7 @@ def flag_of(name: str, subcommand: str) -> str:
 
 def local_processes() -> str:
     """Name the alternative to containers, with the option that selects it."""
-    return f"local processes ({option('world', 'local')})"
+    return f"local processes ({option('world', WorldName.LOCAL)})"
 
 
 def _is_from_make() -> bool:

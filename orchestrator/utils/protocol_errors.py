@@ -1,16 +1,16 @@
 """The errors for a command that does not fit the protocol of a cluster."""
 
 from orchestrator.utils.errors import LabError
-from paxos.protocols import SINGLE, protocol_info
+from paxos.protocols import ProtocolName, protocol_info
 
 
-def need_single(what: str, protocol: str, instead: str = "") -> None:
+def need_single(what: str, protocol: ProtocolName, instead: str = "") -> None:
     """Reject something that only single-decree Paxos supports, with advice if there is any.
 
     Raises:
         LabError: the cluster runs Multi-Paxos.
     """
-    if protocol != SINGLE.name:
+    if protocol != ProtocolName.SINGLE:
         advice = f"; {instead}" if instead else ""
         raise LabError(f"{what} does not support Multi-Paxos, which this cluster runs{advice}")
 

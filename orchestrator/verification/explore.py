@@ -52,10 +52,12 @@ from paxos.events.subject import BUILT_IN, SPECIFICATION, subject_of, subject_se
 from paxos.explorer import messages
 from paxos.explorer.counterexample import NotPlayable, describe_move, scenario
 from paxos.explorer.coverage import untested
+from paxos.protocols import ProtocolName
 from paxos.quorums import overlap_warning
 from paxos.scenario import ScenarioError, parse
 from paxos.variant_lookup import protocol_under_test
 from paxos.variants import load
+from paxos.worlds import WorldName
 
 _BOUND_NAMES: Final = {
     "ballots": "ballots",
@@ -69,7 +71,7 @@ _DEFAULT_MODELS: Final = ("disk", "textbook", "restart")
 _DEMANDS: Final = explorer.TITLES | {name: demand_text(name) for name in explorer.ALWAYS}
 _NODE_MODEL_WORDS: Final = {"violated": "broken", "not found": "unknown", "reached": "seen"}
 """The verdicts of the message-set model, in the words of all other models."""
-_PAGES: Final = pages_sentence("single", GUIDE)
+_PAGES: Final = pages_sentence(ProtocolName.SINGLE, GUIDE)
 _MAX_UNREDUCED_STATES: Final = 5_000_000
 """The most states to search without the reduction. The whole of such a model would be too large."""
 
@@ -356,7 +358,7 @@ def _play_counterexample(
         return report | {"not_played": str(error), "moves": moves}
     session = Session(LabPaths.from_environment(), 2, silent=search.as_json, in_full=True, seed=1)
     with interruptible(), contextlib.closing(session):
-        session.run_and_print(plan_run(replay_scenario, "sim", explored.model.nodes))
+        session.run_and_print(plan_run(replay_scenario, WorldName.SIM, explored.model.nodes))
     result = session.results[-1]
     path = result.folder / f"{replay_scenario.name}.yaml"
     write_scenario(path, data)

@@ -19,6 +19,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.option_hints import option
 from orchestrator.verification import parallel
 from orchestrator.verification.parallel.base import go_on
+from paxos.protocols import ProtocolName
 from paxos.simulator.fuzz import SOMETIMES, SOMETIMES_RECOVERED, find
 from paxos.simulator.implementation import with_sizes
 from paxos.simulator.multi import fuzz as multi_fuzz
@@ -82,7 +83,7 @@ class FuzzOrder:
     jobs: int
     recovers: bool = False
     scheduler: str | None = None
-    protocol: str = field(default="single", kw_only=True)
+    protocol: ProtocolName = field(default=ProtocolName.SINGLE, kw_only=True)
     replaces: bool = field(default=False, kw_only=True)
     reconfigures: bool = field(default=False, kw_only=True)
     has_short_epochs: bool = field(default=False, kw_only=True)
@@ -124,7 +125,7 @@ def fuzz(order: FuzzOrder, progress: Callable[[FuzzResult], None]) -> FuzzResult
 
 def _coverage_goals(order: FuzzOrder) -> tuple[str, ...]:
     """Return the rare events that the plans of a run can reach."""
-    if order.protocol == "single":
+    if order.protocol == ProtocolName.SINGLE:
         return SOMETIMES_RECOVERED if order.recovers else SOMETIMES
     if order.has_short_epochs:
         return *COUNTED, *COUNTED_CHANGES, *COUNTED_FULL_EPOCHS
@@ -134,7 +135,7 @@ def _coverage_goals(order: FuzzOrder) -> tuple[str, ...]:
 def _blocks(order: FuzzOrder) -> Iterator[Callable[[], tuple[Tally, int | None]]]:
     size = BLOCK if order.scheduler is None else CLUSTER_BLOCK
     run_block = _run_single_block
-    if order.protocol == "multi":
+    if order.protocol == ProtocolName.MULTI:
         size = max(1, size // _MULTI_SEED_COST)
         run_block = _run_multi_block
     end = order.first + order.count

@@ -10,6 +10,7 @@ from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn
 from orchestrator.console.spinner import showing_progress
 from orchestrator.utils.repeat_hints import command_to_repeat
 from orchestrator.verification.fuzz_batches import FuzzOrder, FuzzResult
+from paxos.protocols import ProtocolName
 from paxos.simulator.fuzz import LIVENESS_S
 
 GUIDE: Final = "docs/how-to/fuzz.md"
@@ -60,7 +61,7 @@ def repeat_command(order: FuzzOrder, seed_count: int) -> str:
         "reconfigure": order.reconfigures,
         "short-epochs": order.has_short_epochs,
         "seeds": f"{order.first}..{order.first + max(seed_count, 1) - 1}",
-        "protocol": None if order.protocol == "single" else order.protocol,
+        "protocol": None if order.protocol == ProtocolName.SINGLE else order.protocol,
         "nodes": next(iter(order.node_counts), None),
         "variant": order.variant,
         "classes": order.classes and order.classes.path,

@@ -26,6 +26,7 @@ from paxos.simulator.plan import NODE_COUNTS
 from paxos.simulator.saved import as_scenario
 from paxos.simulator.seed_loop import LIVENESS, Tally
 from paxos.simulator.shrink import RUN_LIMIT, reproduces, shrink
+from paxos.worlds import WorldName
 
 _STALLED_SHRINK_EVENT_COUNT: Final = 100_000
 """Limits the shrinking for a user's classes, whose runs are very long if they never decide."""
@@ -98,7 +99,9 @@ class _SingleFuzzer:
         name = f"fuzz-{self.implementation.name or 'default'}-seed-{minimal.plan.seed}"
         data = as_scenario(minimal, self.implementation)
         session = Session(self.paths, 0, silent=True, seed=minimal.plan.seed, classes=classes)
-        result = session.run_and_print(plan_run(parse(name, data), "sim", minimal.plan.node_count))
+        result = session.run_and_print(
+            plan_run(parse(name, data), WorldName.SIM, minimal.plan.node_count)
+        )
         path = result.folder / f"{name}.yaml"
         write_scenario(path, data)
         found: dict[str, Any] = {
@@ -115,7 +118,11 @@ class _SingleFuzzer:
             "evidence": _evidence(minimal) or result.failure,
             "steps": [_step_text(step) for step in data["steps"]],
         }
-        options = {"world": "sim", "seed": minimal.plan.seed, "classes": classes and classes.path}
+        options = {
+            "world": WorldName.SIM,
+            "seed": minimal.plan.seed,
+            "classes": classes and classes.path,
+        }
         return SavedFailure(
             found=found,
             # The rest of the verdict is in the run directory and in --json.

@@ -36,7 +36,7 @@ from paxos.checker.run_description import Run, run_from_log
 from paxos.events import Event, event_id_of, narrate
 from paxos.events.rules import rule_label
 from paxos.events.wording import display_text
-from paxos.protocols import MULTI
+from paxos.protocols import ProtocolName
 from paxos.scenario import ScenarioError, parse
 from paxos.simulator.player import play
 from paxos.variant_lookup import protocol_under_test
@@ -82,7 +82,7 @@ def run_whatif(
     path = _find_run(run_name_or_path)
     events, run_description, torn = _read(path)
     if any(
-        event.get("protocol") == MULTI.name or event["event"] == "multi_recovered"
+        event.get("protocol") == ProtocolName.MULTI or event["event"] == "multi_recovered"
         for event in events
     ):
         raise LabError("whatif does not support Multi-Paxos, which this run used")

@@ -18,7 +18,7 @@ from orchestrator.results.store import is_of_another_run, is_partly_checked
 from orchestrator.results.whole_run import StoredRuns, WholeRun, worst_verdict
 from orchestrator.utils import json_io
 from orchestrator.utils.paths import PROJECT
-from paxos.protocols import SINGLE
+from paxos.protocols import ProtocolName
 
 PAGE: Final = PROJECT / "web"
 """The directory with the web UI's static files."""
@@ -196,7 +196,7 @@ def _entry(folder: Path, files: list[str], whole_run: WholeRun | None) -> dict[s
 
 def _protocol(run: Mapping[str, Any]) -> str:
     """Return the protocol's name, or an empty text if the run has no ``run.json``."""
-    return (_text(run, "protocol") or SINGLE.name) if run else ""
+    return (_text(run, "protocol") or ProtocolName.SINGLE) if run else ""
 
 
 def _is_empty_live_run(verdict: Mapping[str, Any], files: list[str]) -> bool:

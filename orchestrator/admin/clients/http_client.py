@@ -9,6 +9,8 @@ from typing import Any, Final
 from orchestrator.backends.spec import ClusterSpec
 from orchestrator.utils.container import IN_CONTAINER
 from orchestrator.utils.errors import LabError
+from paxos.protocols import ProtocolName
+from paxos.worlds import WorldName
 
 TOKEN_HEADER: Final = "X-Paxos-Lab-Token"  # noqa: S105 - the name of a header
 _STATE_TIMEOUT_S: Final = 20.0
@@ -38,7 +40,7 @@ class LiveClient:
     is_of_web_ui: bool = field(default=False, kw_only=True)
 
     @property
-    def world(self) -> str:
+    def world(self) -> WorldName:
         """The world of the run's cluster."""
         return self.spec.world
 
@@ -48,14 +50,14 @@ class LiveClient:
         return self.spec.node_count
 
     @property
-    def protocol(self) -> str:
+    def protocol(self) -> ProtocolName:
         """The protocol of the run's cluster."""
         return self.spec.protocol
 
     @property
     def cluster(self) -> str:
         """A description of the cluster, such as ``5 containers``."""
-        return f"{self.node_count} {'containers' if self.world == 'docker' else 'local processes'}"
+        return f"{self.node_count} {'containers' if self.world == WorldName.DOCKER else 'local processes'}"
 
     def request(self, path: str, data: Mapping[str, Any] | None = None) -> bytes:
         """Build a GET request, or a POST request if there is data.

@@ -18,7 +18,8 @@ from orchestrator.utils.container import START_MULTI_NODES, need_host
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from paxos.events import node_key
-from paxos.protocols import MULTI
+from paxos.protocols import ProtocolName
+from paxos.worlds import WorldName
 
 
 def with_container(paths: LabPaths, client: LiveClient, node: str) -> LiveClient:
@@ -30,7 +31,7 @@ def with_container(paths: LabPaths, client: LiveClient, node: str) -> LiveClient
     Raises:
         LabError: the container cannot be created.
     """
-    layout = replace(engine.layout_of(client.node_count), protocol=MULTI.name)
+    layout = replace(engine.layout_of(client.node_count), protocol=ProtocolName.MULTI)
     if node not in layout.members:
         return client
     with engine.connect() as api:
@@ -54,7 +55,9 @@ def with_container(paths: LabPaths, client: LiveClient, node: str) -> LiveClient
             compose = find_compose()
             make_disks_ready(api, layout, compose)
             compose_up(api, layout, compose, [node])
-    return ensure_daemon(paths, ClusterSpec("docker", client.node_count, protocol=MULTI.name))
+    return ensure_daemon(
+        paths, ClusterSpec(WorldName.DOCKER, client.node_count, protocol=ProtocolName.MULTI)
+    )
 
 
 def _controls(client: LiveClient, node: str) -> bool:

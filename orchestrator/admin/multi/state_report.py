@@ -20,7 +20,7 @@ from paxos.events.multi.commands import lease_text, txn_text
 from paxos.events.multi.slots import slot_name
 from paxos.multi_protocol.commands import Command, decode_batch
 from paxos.multi_protocol.data import InvalidCommand, unpacked
-from paxos.protocols import MULTI
+from paxos.protocols import ProtocolName
 
 _SHOWN_KEY_COUNT: Final = 20
 _TEXT_WIDTH: Final = 40
@@ -56,7 +56,7 @@ def describe(state: ClusterState, last: int, slot: int | None) -> Data:
         if not disk["disk"] == voting[node] == replicas.voting_disks({node: disk}, [node])[node]
     ]
     return data | {
-        "protocol": MULTI.name,
+        "protocol": ProtocolName.MULTI.value,
         "leader": reports.leader_of(memories),
         "epoch": max(
             (row["on_disk"]["epoch"] for row in data["nodes"] if row["on_disk"]), default=0

@@ -18,6 +18,8 @@ from orchestrator.backends.spec import ClusterSpec
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from paxos.events import node_key
+from paxos.protocols import ProtocolName
+from paxos.worlds import WorldName
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,13 +44,13 @@ class Disks:
     """
 
     members: tuple[str, ...]
-    protocol: str
+    protocol: ProtocolName
     copy: Callable[[str], DiskCopy]
 
 
 def disks_of(paths: LabPaths, cluster: FoundCluster) -> Disks:
     """Return the disks of a cluster that was found."""
-    if cluster.world == "docker":
+    if cluster.world == WorldName.DOCKER:
         return volumes(cluster.spec)
     return directories(local_nodes(paths, cluster))
 

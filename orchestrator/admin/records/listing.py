@@ -17,7 +17,7 @@ from orchestrator.admin.records.disks import DiskCopy, Disks
 from orchestrator.backends.rpc import at_once
 from orchestrator.utils.errors import LabError
 from paxos.protocol import node_name
-from paxos.protocols import protocol_info
+from paxos.protocols import ProtocolName, protocol_info
 from paxos.storage.checkpoints import has_checkpoint, read_checkpoint
 from paxos.storage.errors import ForeignDirectory, StorageError, Unsupported, advised
 from paxos.storage.fields import BadRecord, UnknownRecord
@@ -106,7 +106,9 @@ def _lines(files: Mapping[str, bytes], verdict: _Verdict) -> Iterator[_Line]:
             yield _Line(name, end, data[end:], is_torn=True)
 
 
-def _record(line: _Line, verdict: _Verdict, protocol: str, raw_bytes: int | None) -> dict[str, Any]:
+def _record(
+    line: _Line, verdict: _Verdict, protocol: ProtocolName, raw_bytes: int | None
+) -> dict[str, Any]:
     number = int(match[1]) if (match := _NUMBER.match(line.data)) else None
     status, text = _decode(line, number or 0, protocol)
     if isinstance(verdict, VerifiedDirectory):
@@ -131,7 +133,7 @@ def _record(line: _Line, verdict: _Verdict, protocol: str, raw_bytes: int | None
     }
 
 
-def _decode(line: _Line, number: int, protocol: str) -> tuple[str, str]:
+def _decode(line: _Line, number: int, protocol: ProtocolName) -> tuple[str, str]:
     """Return a line's status and description."""
     if line.is_torn or (not line.data.endswith(b"\n") and may_be_torn(line.data, number)):
         return "torn", f"{wording.count(len(line.data), 'byte')} of an unfinished write"

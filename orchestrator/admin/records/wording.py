@@ -8,7 +8,7 @@ from paxos.events.multi.slots import slot_name
 from paxos.multi_protocol.marker import marked_values
 from paxos.multi_protocol.records import Checkpoint, MarkedRecord, recover
 from paxos.protocol import AcceptorRecord, Ballot, Proposal, RoundRecord, Stored, node_name
-from paxos.protocols import MULTI
+from paxos.protocols import ProtocolName
 from paxos.storage.errors import StorageError, advised
 from paxos.storage.format import FormatRecord
 from paxos.storage.records import Entry, IncarnationRecord, SealedRecord
@@ -23,7 +23,7 @@ def count(number: int, noun: str) -> str:
     return f"{number:,} {noun}{'' if number == 1 else 's'}"
 
 
-def entry(record: Entry, protocol: str) -> str:
+def entry(record: Entry, protocol: ProtocolName) -> str:
     """Describe a record in one line."""
     match record:
         case FormatRecord():
@@ -36,17 +36,21 @@ def entry(record: Entry, protocol: str) -> str:
         case RoundRecord():
             text = f"reserved round {record.round} for its own ballot"
         case AcceptorRecord(accepted=Proposal() as accepted):
-            value = (batch_summary if protocol == MULTI.name else _quoted)(accepted.value)
+            value = (batch_summary if protocol == ProtocolName.MULTI else _quoted)(accepted.value)
             text = f"accepted {accepted.ballot} {value}"
             if accepted.ballot != record.promised:
                 text = f"promised {record.promised}; last {text}"
-            if protocol == MULTI.name:
+            if protocol == ProtocolName.MULTI:
                 return f"slot {slot_name(record.instance)}: {text}{_mark(record)}"
         case AcceptorRecord():
             text = f"{_promise(record.promised)}{_mark(record)}"
         case _:
             text = f"learned {_quoted(record.value)}, chosen at {record.ballot}"
-    return f"all slots: {text}" if protocol == MULTI.name else f"instance {record.instance}: {text}"
+    return (
+        f"all slots: {text}"
+        if protocol == ProtocolName.MULTI
+        else f"instance {record.instance}: {text}"
+    )
 
 
 def _mark(record: AcceptorRecord) -> str:
@@ -67,7 +71,7 @@ def replica(state: Checkpoint) -> str:
 
 def restored(recovered: Recovered) -> list[str]:
     """Describe what a restart would restore: a heading, and then its items."""
-    if recovered.protocol == MULTI.name:
+    if recovered.protocol == ProtocolName.MULTI:
         state = recover(recovered.checkpoint, recovered.instances, recovered.chosen)
         items = [replica(state)]
         if marked := dict(marked_values(state)):
@@ -84,9 +88,13 @@ def restored(recovered: Recovered) -> list[str]:
     return [f"A restart would {discard}restore:", *(items or ["no promise and no value"])]
 
 
-def refused(node: str, error: StorageError, protocol: str) -> list[str]:
+def refused(node: str, error: StorageError, protocol: ProtocolName) -> list[str]:
     """Describe why a node would not start: a heading, and then the reason."""
-    reason = with_replace_advice(advised(error), node) if protocol == MULTI.name else advised(error)
+    reason = (
+        with_replace_advice(advised(error), node)
+        if protocol == ProtocolName.MULTI
+        else advised(error)
+    )
     return [f"{node} would refuse to start:", reason]
 
 

@@ -57,8 +57,9 @@ from orchestrator.utils.option_hints import local_processes
 from orchestrator.utils.paths import LabPaths
 from paxos.events import node_key
 from paxos.limits import shortened
-from paxos.protocols import MULTI, SINGLE
+from paxos.protocols import ProtocolName
 from paxos.runner.outcomes import Exit
+from paxos.worlds import WorldName
 
 _EXIT_TIMEOUT_S: Final = WAIT_LIMIT_S
 _CONNECT_TIMEOUT_S: Final = 5.0
@@ -86,7 +87,7 @@ class DockerCluster:
             from this machine.
     """
 
-    world = "docker"
+    world = WorldName.DOCKER
     process_mechanism = "docker"
 
     def __init__(
@@ -150,7 +151,11 @@ class DockerCluster:
         # disk on purpose to see how the node reacts at start-up.
         if not is_temporary(self._layout):
             # A Multi-Paxos node does not serve the call that reports its identity.
-            reported = self._membership_by_nodes() if self._layout.protocol == SINGLE.name else None
+            reported = (
+                self._membership_by_nodes()
+                if self._layout.protocol == ProtocolName.SINGLE
+                else None
+            )
             self.membership = reported or self.survey_disks()
         return self.membership
 
@@ -260,7 +265,7 @@ class DockerCluster:
 
     def follow(self, sink: Sink) -> ContainerFollower:
         """Stream all future events to ``sink``."""
-        if self._layout.protocol == MULTI.name:
+        if self._layout.protocol == ProtocolName.MULTI:
             # Follow the nodes without a usable disk too, because a replacement can start them.
             existing = (node for node in self.members if node not in self._removed)
             containers = {node: self._container(node) for node in existing}

@@ -10,7 +10,7 @@ from orchestrator.backends.docker.names import BEING_REPLACED
 from orchestrator.backends.topology import CONTROL_PORT, PAXOS_PORT, Layout
 from orchestrator.utils.errors import LabError
 from paxos.events import node_key
-from paxos.protocols import PROTOCOL_LABEL, SINGLE
+from paxos.protocols import PROTOCOL_LABEL, ProtocolName, protocol_info
 
 _LOOPBACK_OF: Final = {"": "127.0.0.1", "0.0.0.0": "127.0.0.1", "::": "::1"}  # noqa: S104
 """The address to connect to if a port is published on all of the host's addresses."""
@@ -59,7 +59,7 @@ def with_current_names(layout: Layout, containers: Mapping[str, Mapping[str, Any
     return with_aliases(layout, names | renamed) if renamed else layout
 
 
-def protocol_of(layout: Layout, containers: Mapping[str, Mapping[str, Any]]) -> str | None:
+def protocol_of(layout: Layout, containers: Mapping[str, Mapping[str, Any]]) -> ProtocolName | None:
     """Return the protocol of a cluster's node containers, or ``None`` if it has none.
 
     Args:
@@ -67,11 +67,12 @@ def protocol_of(layout: Layout, containers: Mapping[str, Mapping[str, Any]]) -> 
     """
     for name in map(with_current_names(layout, containers).container_name, layout.node_ids):
         if name in containers:
-            return str(containers[name]["Labels"].get(PROTOCOL_LABEL, SINGLE.name))
+            label = containers[name]["Labels"].get(PROTOCOL_LABEL, ProtocolName.SINGLE)
+            return protocol_info(label).name
     return None
 
 
-def containers_protocol(node_count: int) -> str | None:
+def containers_protocol(node_count: int) -> ProtocolName | None:
     """Return the protocol of the containers of `make up`, or ``None`` if there are none."""
     from orchestrator.backends.docker import engine  # noqa: PLC0415 - slow to load
 

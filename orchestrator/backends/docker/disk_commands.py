@@ -34,6 +34,7 @@ from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.permissions import owner_problem
 from paxos.events import node_key
 from paxos.protocols import protocol_info
+from paxos.worlds import WorldName
 
 STATE_FOLDER: Final = "/state"
 """The mount point of the volume in a node's container."""
@@ -70,7 +71,7 @@ def membership_by_disks(
     disks = survey_with(api, layout, image_for(api, layout, nodes[0]))
     disks = disks or survey_copies(layout, [*map(node_key, nodes)], copy)
     kind = ThrowawayMembership if layout.unsafe else Membership
-    return kind.of("docker", disks, removed, protocol=layout.protocol)
+    return kind.of(WorldName.DOCKER, disks, removed, protocol=layout.protocol)
 
 
 def survey_volumes(api: docker.APIClient, layout: Layout, image: str) -> Survey:

@@ -31,6 +31,7 @@ from orchestrator.backends.timeouts import LabTimeout
 from orchestrator.backends.topology import NODE_COUNTS, ComposeSettings, Layout
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.option_hints import local_processes
+from paxos.worlds import WorldName
 
 LABEL: Final = "lab.paxos"
 COUNT_LABEL: Final = "lab.paxos.nodes"
@@ -194,7 +195,7 @@ def layouts_of(node_count: int) -> list[Layout]:
     Raises:
         LabError: a setting is invalid.
     """
-    unsafe = ClusterSpec("docker", node_count, disks=DiskUse.TEMPORARY, manual=True)
+    unsafe = ClusterSpec(WorldName.DOCKER, node_count, disks=DiskUse.TEMPORARY, manual=True)
     return [layout_of(node_count), layout_for(unsafe)]
 
 

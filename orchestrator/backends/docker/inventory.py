@@ -10,7 +10,8 @@ from orchestrator.backends.docker.probe import engine_answers
 from orchestrator.backends.spec import ClusterSpec
 from orchestrator.backends.topology import NODE_COUNTS, Layout
 from orchestrator.utils.paths import LabPaths
-from paxos.protocols import SINGLE
+from paxos.protocols import ProtocolName
+from paxos.worlds import WorldName
 
 # The Docker SDK is slow to import, and is not needed if no engine answers.
 # ruff: noqa: PLC0415
@@ -29,8 +30,8 @@ def running_containers() -> list[ClusterSpec]:
         for layout in engine.all_layouts():
             containers = engine.containers_of(api, layout)
             if _node_states(layout, containers) & _UP_STATES:
-                protocol = protocol_of(layout, containers) or SINGLE.name
-                specs.append(ClusterSpec("docker", layout.node_count, protocol=protocol))
+                protocol = protocol_of(layout, containers) or ProtocolName.SINGLE
+                specs.append(ClusterSpec(WorldName.DOCKER, layout.node_count, protocol=protocol))
     return specs
 
 
@@ -71,7 +72,9 @@ def sizes_with_containers() -> list[int]:
         ]
 
 
-def existing_clusters(counts: Sequence[int], protocols: Sequence[str]) -> list[ClusterSpec]:
+def existing_clusters(
+    counts: Sequence[int], protocols: Sequence[ProtocolName]
+) -> list[ClusterSpec]:
     """List the ordinary clusters that have containers or volumes, running ones first.
 
     Raises:
@@ -90,7 +93,7 @@ def existing_clusters(counts: Sequence[int], protocols: Sequence[str]) -> list[C
             for name in sorted(protocols, key=lambda name: name != container_protocol):
                 disks = map(replace(layout, protocol=name).volume_name, layout.node_ids)
                 if name == container_protocol or not volumes.isdisjoint(disks):
-                    spec = ClusterSpec("docker", layout.node_count, protocol=name)
+                    spec = ClusterSpec(WorldName.DOCKER, layout.node_count, protocol=name)
                     (running if is_up and name == container_protocol else stopped).append(spec)
     return running + stopped
 

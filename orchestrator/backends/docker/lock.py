@@ -31,7 +31,7 @@ from orchestrator.backends.topology import Layout
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import WAIT_FOR_IT, own_folder
 from orchestrator.utils.paths import LabPaths
-from paxos.protocols import SINGLE
+from paxos.protocols import ProtocolName
 
 _HOLDER_LABEL: Final = "lab.paxos.holder"
 _ATTEMPT_COUNT: Final = 5
@@ -61,7 +61,7 @@ def own(paths: LabPaths, layout: Layout) -> contextlib.ExitStack:
         # Take a file lock too, because older releases do not check the container lock. The file
         # lock also protects the copies of the disks.
         what = f"the cluster {layout.project}"
-        folder = disk_folder(paths, replace(layout, protocol=SINGLE.name))
+        folder = disk_folder(paths, replace(layout, protocol=ProtocolName.SINGLE))
         locks.enter_context(own_folder(paths, folder, what))
         return locks.pop_all()
 

@@ -51,6 +51,7 @@ from orchestrator.utils.paths import PROJECT, LabPaths
 from orchestrator.utils.protocol_errors import other_is_running
 from paxos.events.older_disk import older_disk_sentence
 from paxos.protocol import node_name
+from paxos.worlds import WorldName
 
 _ANSWER_TIMEOUTS_S: Final = (2.0, 15.0, 160.0)
 """The lengths of successive waits for the nodes. Between waits, their ports are checked."""
@@ -108,7 +109,7 @@ def start_temporary(
     need_host(
         "a cluster of throwaway containers",
         "it needs Compose and an image build",
-        f"add {option('world', 'local')} to use local processes",
+        f"add {option('world', WorldName.LOCAL)} to use local processes",
     )
     layout = temporary_layout(spec)
     with contextlib.ExitStack() as removal:
@@ -223,7 +224,7 @@ def make_disks_ready(api: docker.APIClient, layout: Layout, compose: Compose) ->
             raise LabError(f"{error}. `{clean}` deletes all disks") from error
         message = f"cannot prepare the disks of {layout.project}: {error}"
         if code is FailureCode.DISKS_INACCESSIBLE:
-            state = ClusterHints("docker", layout.node_count, layout.protocol).make("state")
+            state = ClusterHints(WorldName.DOCKER, layout.node_count, layout.protocol).make("state")
             message += f". `{state}` checks who owns them"
         raise LabError(message) from error
 
@@ -317,7 +318,7 @@ def _need_no_cluster_of_up(api: docker.APIClient, node_count: int) -> None:
     if spec_of_up(api, node_count):
         raise LabError(
             f"cannot create {node_count} throwaway containers, because those of an earlier `up` "
-            f"have their names; remove those with `{ClusterHints('docker', node_count).make('down')}`, "
+            f"have their names; remove those with `{ClusterHints(WorldName.DOCKER, node_count).make('down')}`, "
             f"or use {local_processes()}"
         )
 

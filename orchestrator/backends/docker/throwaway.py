@@ -17,7 +17,8 @@ from orchestrator.backends.docker.engine import inspect_if_exists
 from orchestrator.backends.spec import ClusterSpec, DiskUse, code_of
 from orchestrator.backends.topology import Layout
 from orchestrator.utils.classes_file import ClassesFile
-from paxos.protocols import SINGLE
+from paxos.protocols import ProtocolName
+from paxos.worlds import WorldName
 
 _TEMPORARY: Final = "PAXOS_LAB_TEMPORARY"
 
@@ -44,9 +45,9 @@ def spec_of_up(api: docker.APIClient, node_count: int) -> ClusterSpec | None:
             if _TEMPORARY in variables:
                 return None
             return ClusterSpec(
-                "docker",
+                WorldName.DOCKER,
                 node_count,
-                protocol=protocol_of(layout, containers) or SINGLE.name,
+                protocol=protocol_of(layout, containers) or ProtocolName.SINGLE,
                 code=code_of(variables.get("PAXOS_UNSAFE_VARIANT"), _read_classes(variables)),
                 disks=DiskUse.THROWAWAY,
                 manual="PAXOS_UNSAFE_MANUAL" in variables,

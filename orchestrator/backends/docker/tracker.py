@@ -23,7 +23,7 @@ from orchestrator.backends.topology import Layout
 from orchestrator.utils.container import START_MULTI_NODES, START_NODES, need_host
 from orchestrator.utils.errors import LabError
 from paxos.events import node_key
-from paxos.protocols import PROTOCOL_LABEL, SINGLE
+from paxos.protocols import PROTOCOL_LABEL, ProtocolName
 
 _NEVER_STARTED: Final = "created"
 
@@ -110,7 +110,7 @@ class Tracker:
         from orchestrator.backends.docker.compose import compose_cli  # noqa: PLC0415 - slow to load
 
         layout = self._named_layout
-        up = START_NODES if layout.protocol == SINGLE.name else START_MULTI_NODES
+        up = START_NODES if layout.protocol == ProtocolName.SINGLE else START_MULTI_NODES
         need_host(f"recreating {node}", "it needs Compose", f"run `{up} {node}` on the host")
         name = layout.container_name(node_key(node))
         container = None
@@ -143,7 +143,7 @@ class Tracker:
             "com.docker.compose.project": self.layout.project,
             PROTOCOL_LABEL: self.layout.protocol,
         }
-        return wanted.items() <= {PROTOCOL_LABEL: SINGLE.name, **labels}.items()
+        return wanted.items() <= {PROTOCOL_LABEL: ProtocolName.SINGLE.value, **labels}.items()
 
     def _has_own_disk(self, node: str, container: Container) -> bool:
         """Return whether a container's disk belongs to this run's cluster.

@@ -32,9 +32,10 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import own_folder
 from orchestrator.utils.paths import HOME_VARIABLE, LabPaths
 from paxos.events import node_key
-from paxos.protocols import MULTI, protocol_info
+from paxos.protocols import ProtocolName, protocol_info
 from paxos.runner.outcomes import Exit
 from paxos.storage import StorageError
+from paxos.worlds import WorldName
 
 # Below the kernel's range of ephemeral ports, so that a node that was down for a while
 # still finds its port free.
@@ -63,7 +64,7 @@ class LocalCluster:
         endpoints: the addresses of nodes that another process has started, to inspect them.
     """
 
-    world = "local"
+    world = WorldName.LOCAL
     outlives_run = False
     link_networks: base.LinkNetworks | None = None
     process_mechanism = "signal"
@@ -128,7 +129,7 @@ class LocalCluster:
         self._write_classes()
         for node in self.members:
             self._rotate_log(node)
-            if self._protocol == MULTI.name:
+            if self._protocol == ProtocolName.MULTI:
                 self._log_starts[node] = self._log_path(node).stat().st_size
         self.start(self.membership.present)
 

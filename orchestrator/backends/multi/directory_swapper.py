@@ -8,6 +8,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from paxos.events import node_key
 from paxos.storage import StorageError
+from paxos.worlds import WorldName
 
 
 class DirectorySwapper:
@@ -39,5 +40,5 @@ class DirectorySwapper:
             raise LabError(str(error)) from error
 
     def logged_incarnation(self, node: str) -> int:
-        runs = logs_of_runs(self._paths.logs, "local", len(self._members))
+        runs = logs_of_runs(self._paths.logs, WorldName.LOCAL, len(self._members))
         return highest_in_files(node, [*self._folder.glob("n*.log*"), *runs])

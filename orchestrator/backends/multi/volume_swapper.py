@@ -10,6 +10,7 @@ from orchestrator.backends.topology import Layout
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from paxos.events import node_key
+from paxos.worlds import WorldName
 
 
 class VolumeSwapper:
@@ -28,7 +29,7 @@ class VolumeSwapper:
         self._swap("restore-disk", node, "--above", above)
 
     def logged_incarnation(self, node: str) -> int:
-        runs = logs_of_runs(self._paths.logs, "docker", self._layout.node_count)
+        runs = logs_of_runs(self._paths.logs, WorldName.DOCKER, self._layout.node_count)
         container = self._layout.container_name(node_key(node))
         with doing(f"reading the log of {node}"):
             log = self._api.logs(container, stderr=False, stream=True, follow=False)

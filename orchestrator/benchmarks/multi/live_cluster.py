@@ -18,7 +18,8 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.signals import undisturbed
 from orchestrator.utils.system import is_running
-from paxos.protocols import MULTI
+from paxos.protocols import ProtocolName
+from paxos.worlds import WorldName
 
 _QUIET_S: Final = 0.6
 """Longer than the live checker's usual pause between two checks."""
@@ -74,7 +75,7 @@ class LiveCluster:
 def live_cluster(home: Path, node_count: int) -> Iterator[LiveCluster]:
     """Start a daemon and its nodes, with ``home`` as their lab directory."""
     base = _free_port_base(node_count)
-    spec = ClusterSpec("local", node_count, protocol=MULTI.name, port_base=base)
+    spec = ClusterSpec(WorldName.LOCAL, node_count, protocol=ProtocolName.MULTI, port_base=base)
     addresses = [f"127.0.0.1:{base + number}" for number in range(1, node_count + 1)]
     with contextlib.ExitStack() as stack:
         with undisturbed():

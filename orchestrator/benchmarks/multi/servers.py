@@ -25,7 +25,8 @@ from orchestrator.utils import interpreter
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.signals import undisturbed
-from paxos.protocols import MULTI
+from paxos.protocols import ProtocolName
+from paxos.worlds import WorldName
 
 NODE_COUNT: Final = 3
 KEY_COUNT: Final = 1000
@@ -138,7 +139,7 @@ class Nodes:
 @contextlib.contextmanager
 def nodes(folder: Path) -> Iterator[Nodes]:
     """Start nodes on new disks in ``folder``, and make the first one the leader."""
-    spec = ClusterSpec("local", NODE_COUNT, protocol=MULTI.name)
+    spec = ClusterSpec(WorldName.LOCAL, NODE_COUNT, protocol=ProtocolName.MULTI)
     cluster = LocalCluster(LabPaths(folder), spec, keeps_disks=False)
     with contextlib.ExitStack() as stack:
         stack.callback(_close, cluster)

@@ -14,10 +14,11 @@ from click.core import ParameterSource
 from orchestrator.admin.live_session import borrowed
 from orchestrator.backends.spec import ClusterSpec
 from orchestrator.cli.commands.current_code import need_current_code
-from orchestrator.cli.options import JSON
+from orchestrator.cli.options import ALL_WORLDS, JSON, PROTOCOLS
 from orchestrator.utils.option_hints import option
 from orchestrator.utils.paths import LabPaths
-from paxos.protocols import MULTI, PROTOCOL_NAMES, SINGLE
+from paxos.protocols import ProtocolName
+from paxos.worlds import WorldName
 
 _SIZES: Final = ("3", "5", "7", "9")
 _BURST_MS: Final = 500
@@ -27,8 +28,8 @@ _GROWTH_WRITES: Final = (20_000, 200_000)
 @click.command()
 @click.option(
     "--world",
-    type=click.Choice(["docker", "local", "sim"]),
-    default="local",
+    type=ALL_WORLDS,
+    default=WorldName.LOCAL.value,  # The help would show a member's name.
     show_default=True,
     help="Containers, local processes or the simulator.",
 )
@@ -49,8 +50,8 @@ _GROWTH_WRITES: Final = (20_000, 200_000)
 @click.option("--rounds", default=5, show_default=True, help="Repetitions of each fault; 0 skips.")
 @click.option(
     "--protocol",
-    type=click.Choice(PROTOCOL_NAMES),
-    default=SINGLE.name,
+    type=PROTOCOLS,
+    default=ProtocolName.SINGLE.value,
     show_default=True,
     help="Single-decree Paxos, or the Multi-Paxos store on 3 local nodes.",
 )
@@ -65,7 +66,7 @@ _GROWTH_WRITES: Final = (20_000, 200_000)
 )
 @JSON
 def bench(
-    world: str,
+    world: WorldName,
     nodes: str,
     decisions: int,
     rounds: int,
@@ -73,7 +74,7 @@ def bench(
     as_json: bool,
     all_sizes: bool = False,
     burst_ms: int = _BURST_MS,
-    protocol: str = SINGLE.name,
+    protocol: ProtocolName = ProtocolName.SINGLE,
     growth_writes: tuple[int, int] = _GROWTH_WRITES,
 ) -> None:
     """Benchmark latency, throughput and fault injection.
@@ -87,25 +88,25 @@ def bench(
     """
     if decisions < 1 or rounds < 0:
         raise click.UsageError("--decisions must be at least 1, and --rounds at least 0.")
-    if all_sizes and world != "local":
+    if all_sizes and world != WorldName.LOCAL:
         raise click.UsageError("--all-sizes works only with --world local.")
-    if protocol == MULTI.name:
+    if protocol == ProtocolName.MULTI:
         conflicts = {
-            option("world", world): world != "local",
+            option("world", world): world != WorldName.LOCAL,
             option("nodes", nodes): _is_given("nodes") and nodes != "3",
             "--all-sizes": all_sizes,
             "--rounds": _is_given("rounds"),
         }
         if given := [name for name, is_given in conflicts.items() if is_given]:
             raise click.UsageError(
-                f"{option('protocol', MULTI.name)} measures 3 local nodes without faults; "
+                f"{option('protocol', ProtocolName.MULTI)} measures 3 local nodes without faults; "
                 f"leave out {', '.join(given)}."
             )
         _bench_multi(decisions, burst_ms, growth_writes, as_json=as_json)
         return
     if growth_writes != _GROWTH_WRITES:
         raise click.UsageError("--growth-writes works only with --protocol multi.")
-    if world == "sim":
+    if world == WorldName.SIM:
         _bench_sim(decisions, as_json=as_json)
         return
     from orchestrator.benchmarks import report, suite  # noqa: PLC0415 - fast --help
@@ -151,7 +152,7 @@ def _bench_multi(
     plan = suite.StoreBenchmarkPlan(call_count, burst_ms / 1000, write_counts if many else ())
     figures = suite.measure(LabPaths.from_environment(), plan, partial(_progress, hidden=as_json))
     if as_json:
-        click.echo(json.dumps({"protocol": MULTI.name, **asdict(figures)}, indent=1))
+        click.echo(json.dumps({"protocol": ProtocolName.MULTI.value, **asdict(figures)}, indent=1))
     else:
         click.echo("\n".join(report.rows(figures)))
 

@@ -3,6 +3,7 @@
 from orchestrator.backends.spec import ClusterSpec
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.option_hints import local_processes
+from paxos.worlds import WorldName
 
 
 def need_current_code(spec: ClusterSpec) -> None:
@@ -13,7 +14,7 @@ def need_current_code(spec: ClusterSpec) -> None:
     Raises:
         LabError: the containers have older code.
     """
-    if spec.world != "docker":
+    if spec.world != WorldName.DOCKER:
         return
     from orchestrator.backends.docker.images import container_code  # noqa: PLC0415 - slow to load
 

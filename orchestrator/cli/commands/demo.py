@@ -20,7 +20,9 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.signals import interruptible
+from paxos.protocols import ProtocolName
 from paxos.scenario import Scenario
+from paxos.worlds import WorldName
 
 _INTRODUCTION: Final = (
     "Consensus means that several computers agree on one value, even if some crash or\n"
@@ -40,11 +42,11 @@ def run_demo(names: Sequence[str], node_count: int, detail: int) -> int:
         LabError: a scenario does not support ``node_count`` nodes.
     """
     scenarios = [read_scenario(find_scenario(name)) for name in names]
-    is_multi = any(scenario.protocol == "multi" for scenario in scenarios)
+    is_multi = any(scenario.protocol == ProtocolName.MULTI for scenario in scenarios)
     runs = _plan_demo(scenarios, node_count, is_multi=is_multi)
     session = Session(LabPaths.from_environment(), detail, is_demo=True)
     _show_introduction(session, node_count, is_multi=is_multi)
-    borrowed_cluster = borrowed(session.paths, [("local", node_count)])
+    borrowed_cluster = borrowed(session.paths, [(WorldName.LOCAL, node_count)])
     with interruptible(), borrowed_cluster, contextlib.closing(session):
         session.run_series(runs)
         exit_code = session.show_end()
@@ -69,7 +71,7 @@ def _plan_demo(
             if is_multi:
                 advice = "run `make demo PROTOCOL=multi`"
             raise LabError(f"{error}; {advice}") from error
-    return [plan_run(scenario, "local", node_count) for scenario in scenarios]
+    return [plan_run(scenario, WorldName.LOCAL, node_count) for scenario in scenarios]
 
 
 def _show_introduction(session: Session, node_count: int, *, is_multi: bool) -> None:
@@ -93,13 +95,13 @@ def _show_introduction(session: Session, node_count: int, *, is_multi: bool) -> 
     )
 
 
-def run_broken(detail: int, *, as_json: bool, protocol: str = "single") -> int:
+def run_broken(detail: int, *, as_json: bool, protocol: ProtocolName = ProtocolName.SINGLE) -> int:
     """Run every scenario of a broken variant. Return 0 if each violation was caught."""
-    names = broken_multi_names() if protocol == "multi" else broken_names()
+    names = broken_multi_names() if protocol == ProtocolName.MULTI else broken_names()
     scenarios = [read_scenario(find_scenario(name)) for name in names]
     # Group the runs by the rule that their variant violates.
     scenarios.sort(key=lambda scenario: (scenario.breaks or "", scenario.name))
-    runs = [plan_run(scenario, "local", scenario.node_counts[0]) for scenario in scenarios]
+    runs = [plan_run(scenario, WorldName.LOCAL, scenario.node_counts[0]) for scenario in scenarios]
     session = Session(
         LabPaths.from_environment(), detail, silent=as_json, rows=0, keeps_disks=False
     )

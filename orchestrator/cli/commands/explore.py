@@ -9,6 +9,7 @@ from orchestrator.cli.options import QUORUMS, SCHEDULER, jobs_option, protocol_o
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.startup import Loading
 from orchestrator.verification.limits import STATE_LIMIT
+from paxos.protocols import ProtocolName
 
 # Import nothing slow at the top, so that --help responds at once.
 # ruff: noqa: PLC0415
@@ -20,13 +21,13 @@ _MULTI_OPTIONS: Final = frozenset(
 )
 
 
-def _models(protocol: str) -> dict[str, str]:
+def _models(protocol: ProtocolName) -> dict[str, str]:
     """Return the bounds of each named model."""
     from orchestrator.verification.explore import MESSAGES
     from paxos.explorer import MODELS
     from paxos.explorer.multi import models
 
-    if protocol == "multi":
+    if protocol == ProtocolName.MULTI:
         return {
             name: model.bounds + (" (default)" if name in models.DEFAULT_MODELS else "")
             for name, model in models.MODELS.items()
@@ -36,11 +37,11 @@ def _models(protocol: str) -> dict[str, str]:
 
 
 def _complete_model(context: Any, _parameter: Any, incomplete: str) -> list[str]:
-    protocol = context.params.get("protocol") if context else "single"
+    protocol = context.params.get("protocol") if context else ProtocolName.SINGLE
     return [name for name in _models(protocol) if name.startswith(incomplete)]
 
 
-def _list_models(protocol: str, *, as_json: bool) -> None:
+def _list_models(protocol: ProtocolName, *, as_json: bool) -> None:
     import json
 
     from orchestrator.console.console import make_console
@@ -125,11 +126,11 @@ def explore_command(**asked: Any) -> None:
 
     See docs/how-to/model-check.md.
     """
-    protocol = asked.pop("protocol", "single")
+    protocol = asked.pop("protocol", ProtocolName.SINGLE)
     if asked.pop("lists", False):
         _list_models(protocol, as_json=asked["as_json"])
         sys.exit(0)
-    if protocol == "multi":
+    if protocol == ProtocolName.MULTI:
         sys.exit(_explore_multi(asked))
     with Loading():
         from orchestrator.verification.explore import run_explore_command

@@ -10,11 +10,12 @@ import sys
 import click
 
 from orchestrator.cli.classes_option import CLASSES, read_classes
-from orchestrator.cli.options import JSON, QUORUMS, SCHEDULER, jobs_option
+from orchestrator.cli.options import ALL_WORLDS, JSON, PROTOCOLS, QUORUMS, SCHEDULER, jobs_option
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.option_hints import option
-from paxos.protocols import PROTOCOL_NAMES
+from paxos.protocols import ProtocolName
 from paxos.quorums import NOT_WITH_VARIANT, overlap_warning, problem_with
+from paxos.worlds import REAL_WORLDS, WorldName
 
 
 @click.command("fuzz")
@@ -29,7 +30,7 @@ from paxos.quorums import NOT_WITH_VARIANT, overlap_warning, problem_with
 @click.option("--recover", is_flag=True, help="Let nodes lose their disk and return as non-voting.")
 @click.option(
     "--world",
-    type=click.Choice(["docker", "local", "sim"]),
+    type=ALL_WORLDS,
     help="Run on containers, on local processes or in the simulator (the default).",
 )
 @click.option("--seed", type=click.IntRange(0, 2**64 - 1), help="Real nodes: seed of the faults.")
@@ -43,8 +44,8 @@ from paxos.quorums import NOT_WITH_VARIANT, overlap_warning, problem_with
 )
 @click.option(
     "--protocol",
-    type=click.Choice(PROTOCOL_NAMES),
-    default="single",
+    type=PROTOCOLS,
+    default=ProtocolName.SINGLE,
     help="Fuzz single-decree Paxos (the default), or Multi-Paxos.",
 )
 @click.option(
@@ -67,11 +68,11 @@ def fuzz_command(
     as_json: bool,
     recover: bool = False,
     scheduler: str | None = None,
-    world: str | None = None,
+    world: WorldName | None = None,
     seed: int | None = None,
     rate: float | None = None,
     clients: int | None = None,
-    protocol: str = "single",
+    protocol: ProtocolName = ProtocolName.SINGLE,
     replace: bool = False,
     reconfigure: bool = False,
     short_epochs: bool = False,
@@ -100,7 +101,7 @@ def fuzz_command(
 
     if seconds is not None and not math.isfinite(seconds):
         raise LabError(f"{option('time')} must be a finite number of seconds, not {seconds}")
-    if protocol == "multi":
+    if protocol == ProtocolName.MULTI:
         single: dict[str, object] = {"--recover": recover or None, "--quorums": quorums}
         _refuse(single, "single-decree Paxos", "leave out one of the two")
     else:
@@ -115,7 +116,7 @@ def fuzz_command(
             "your classes are fuzzed only with majorities; leave out --quorums or --classes"
         )
     snapshot = read_classes(classes, protocol=protocol, variant=variant)
-    if world in {"local", "docker"}:
+    if world in REAL_WORLDS:
         simulated: dict[str, object] = {
             "--quorums": quorums,
             "--short-epochs": short_epochs or None,
@@ -155,7 +156,7 @@ def fuzz_command(
     _refuse(
         {option("seed"): seed, "--rate": rate, "--clients": clients},
         "real nodes",
-        f"add {option('world', 'local')} or {option('world', 'docker')}"
+        f"add {option('world', WorldName.LOCAL)} or {option('world', WorldName.DOCKER)}"
         + ("" if seed is None else f", or use {option('seeds', 'A..B')}"),
     )
     first, count = seed_range(seeds, bounded=seconds is not None)
@@ -184,7 +185,7 @@ def fuzz_command(
         quorums=quorums,
         classes=snapshot,
     )
-    if protocol == "multi":
+    if protocol == ProtocolName.MULTI:
         from orchestrator.verification.multi.fuzz import run_multi_fuzz  # noqa: PLC0415
 
         sys.exit(run_multi_fuzz(order, LabPaths.from_environment(), as_json=as_json))

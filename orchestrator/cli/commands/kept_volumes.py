@@ -7,6 +7,7 @@ from orchestrator.backends.topology import DEFAULT_NODE_COUNT, NODE_COUNTS, Comp
 from orchestrator.utils.cluster_hints import ClusterHints
 from orchestrator.utils.counts import counted
 from paxos.protocols import PROTOCOL_NAMES
+from paxos.worlds import WorldName
 
 
 def describe_kept_volumes(
@@ -42,7 +43,7 @@ def describe_kept_volumes(
     layout = max(filter(volume_count, layouts), key=relevance, default=None)
     if layout is None:
         return f"{kept}."
-    command = ClusterHints("docker", layout.node_count, layout.protocol).up
+    command = ClusterHints(WorldName.DOCKER, layout.node_count, layout.protocol).up
     reused = "it" if len(volumes) == 1 else "them"
     if volume_count(layout) < len(volumes):
         reused = f"{volume_count(layout)} of them"

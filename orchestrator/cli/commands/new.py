@@ -12,6 +12,7 @@ from orchestrator.scenarios.writing import schema_comment
 from orchestrator.utils.command_hints import command
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.manual import with_manual_paths
+from paxos.protocols import ProtocolName
 
 TEMPLATE: Final = Path(__file__).with_name("new_scenario.yml")
 _MULTI_TEMPLATE: Final = TEMPLATE.with_name("new_multi_scenario.yml")
@@ -23,7 +24,7 @@ _GUIDE: Final = (
 @click.command("new")
 @click.argument("name")
 @protocol_option("Write a scenario of single-decree Paxos (the default) or of Multi-Paxos.")
-def new_command(name: str, *, protocol: str = "single") -> None:
+def new_command(name: str, *, protocol: ProtocolName = ProtocolName.SINGLE) -> None:
     """Create a scenario file from a template.
 
     Writes NAME.yaml, which has comments and runs as it is. NAME may be a path. An existing file is
@@ -36,7 +37,7 @@ def new_command(name: str, *, protocol: str = "single") -> None:
         raise LabError(
             f"the directory {path.parent} does not exist; create it, or give only a name"
         )
-    template = _MULTI_TEMPLATE if protocol == "multi" else TEMPLATE
+    template = _MULTI_TEMPLATE if protocol == ProtocolName.MULTI else TEMPLATE
     text = schema_comment(path) + with_manual_paths(_GUIDE) + template.read_text(encoding="utf-8")
     try:
         path.touch(exist_ok=False)

@@ -32,15 +32,16 @@ from orchestrator.utils.cluster_hints import ClusterHints
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from paxos.scenario import Scenario
+from paxos.worlds import WorldName
 
 
 class _LabClusters:
     """The clusters of a lab directory, each list read at most once. Implements ``KnownClusters``."""
 
-    def __init__(self, paths: LabPaths, world: str | None, counts: Sequence[int]) -> None:
+    def __init__(self, paths: LabPaths, world: WorldName | None, counts: Sequence[int]) -> None:
         self._paths = paths
         node_count = counts[0] if len(counts) == 1 else None
-        cluster = None if world == "sim" else current_cluster(paths, world, node_count)
+        cluster = None if world == WorldName.SIM else current_cluster(paths, world, node_count)
         self.current = cluster.spec if cluster else None
 
     @cached_property
@@ -49,7 +50,7 @@ class _LabClusters:
 
     @cached_property
     def throwaway_containers(self) -> list[ClusterSpec]:
-        specs = (cluster.spec for cluster in list_clusters(self._paths, "docker"))
+        specs = (cluster.spec for cluster in list_clusters(self._paths, WorldName.DOCKER))
         return [spec for spec in specs if spec.is_throwaway]
 
     @cached_property
@@ -77,7 +78,7 @@ class Placement:
         self,
         paths: LabPaths,
         scenarios: Sequence[Scenario],
-        world: str | None,
+        world: WorldName | None,
         counts: Sequence[int],
         classes: ClassesFile | None,
     ) -> None:
@@ -91,7 +92,7 @@ class Placement:
         self.classes = classes
         self._options = ClusterOptions(world, counts, classes)
 
-    def plan(self, scenario: Scenario, world: str, node_count: int) -> PlannedRun:
+    def plan(self, scenario: Scenario, world: WorldName, node_count: int) -> PlannedRun:
         """Plan a run, on the throwaway disks of the current cluster if the scenario fits it."""
         current = self._clusters.current
         if (
@@ -154,7 +155,7 @@ class Placement:
             sentences += unchecked_newer_containers(self._paths, self._options.world, current)
         return " ".join(sentences)
 
-    def notice(self, scenario: Scenario, world: str) -> str:
+    def notice(self, scenario: Scenario, world: WorldName) -> str:
         """Say why a scenario does not use the current cluster, and what it uses; else return ""."""
         selected = self._clusters.current
         if selected and (obstacle := obstacle_to(selected, self._options, scenario)):

@@ -18,6 +18,7 @@ from orchestrator.utils.cluster_hints import ClusterHints
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.option_hints import local_processes
 from paxos.scenario import Scenario
+from paxos.worlds import WorldName
 
 _OBSTACLES: Final = {
     Obstacle.NEEDS_NEW_DISKS: "a Multi-Paxos scenario needs new disks",
@@ -33,9 +34,9 @@ _OBSTACLES: Final = {
     Obstacle.NOT_SELECTED: "the options select other nodes",
 }
 _PLACES: Final = {
-    "sim": "in the simulator",
-    "local": "on local processes",
-    "docker": "on other containers",
+    WorldName.SIM: "in the simulator",
+    WorldName.LOCAL: "on local processes",
+    WorldName.DOCKER: "on other containers",
 }
 
 
@@ -79,7 +80,11 @@ def skipped_sentence(choice: ClusterChoice, scenario: Scenario) -> str:
 
 
 def unused_cluster_notice(
-    unused: ClusterSpec, obstacle: Obstacle, options: ClusterOptions, scenario: Scenario, world: str
+    unused: ClusterSpec,
+    obstacle: Obstacle,
+    options: ClusterOptions,
+    scenario: Scenario,
+    world: WorldName,
 ) -> str:
     """Say why a scenario does not use the current cluster, and what it uses instead."""
     reason = _OBSTACLES[obstacle].format(sizes=_joined(" or ", options.sizes_for(scenario)))
@@ -92,7 +97,7 @@ def unused_cluster_notice(
 
 def names_taken_error(taken: NamesTaken, scenario: Scenario) -> LabError:
     """Return the error for a scenario whose temporary containers cannot be created."""
-    down = ClusterHints("docker", taken.cluster.node_count).make("down")
+    down = ClusterHints(WorldName.DOCKER, taken.cluster.node_count).make("down")
     return LabError(
         f"{scenario.name} needs new temporary containers, but the "
         f"{describe_cluster(taken.cluster)} have their names; remove those with `{down}`, "

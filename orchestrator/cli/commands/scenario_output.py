@@ -18,6 +18,8 @@ from orchestrator.scenarios.slips.slip import ScenarioWarning
 from orchestrator.utils.classes_file import ClassesFile, classes_field
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.repeat_hints import command_to_repeat
+from paxos.protocols import ProtocolName
+from paxos.worlds import WorldName
 
 _FILE_SUFFIXES: Final = (".yaml", ".yml")
 
@@ -71,7 +73,7 @@ def repeat_command(
     It uses the first of ``counts``. Several ``names`` stand for all scenarios of a protocol.
     """
     options = {
-        "world": "sim",
+        "world": WorldName.SIM,
         "nodes": next(iter(counts), None),
         "variant": variant,
         "seed": seed,
@@ -79,7 +81,7 @@ def repeat_command(
     }
     if len(names) > 1:
         if set(names) <= multi_paths().keys():
-            return command_to_repeat(["scenarios"], {"protocol": "multi", **options})
+            return command_to_repeat(["scenarios"], {"protocol": ProtocolName.MULTI, **options})
         return command_to_repeat(["scenarios"], options, target="scenarios")
     name = names[0]
     if name.lower().endswith(_FILE_SUFFIXES):

@@ -15,6 +15,7 @@ from paxos.events.rules import OWN_CLASSES
 from paxos.quorums import NOT_WITH_VARIANT
 from paxos.runner.script import is_recorded_wait
 from paxos.scenario import Scenario
+from paxos.worlds import WorldName
 
 
 @dataclass
@@ -32,8 +33,8 @@ class Plan:
 
 
 def choose_world_and_seed(
-    scenarios: Sequence[Scenario], world: str | None, seed: int | None
-) -> tuple[str | None, int | None]:
+    scenarios: Sequence[Scenario], world: WorldName | None, seed: int | None
+) -> tuple[WorldName | None, int | None]:
     """Fill in the options that the user did not give, from the file if there is only one.
 
     Raises:
@@ -43,7 +44,7 @@ def choose_world_and_seed(
     if len(scenarios) == 1:
         world = world or scenarios[0].world
         default_seed = scenarios[0].seed
-    if world == "sim":
+    if world == WorldName.SIM:
         seed = default_seed if seed is None else seed
         return world, new_seed() if seed is None else seed
     for scenario in scenarios:
@@ -51,15 +52,17 @@ def choose_world_and_seed(
             its_seed = " and the seed of that run" if scenario.seed is None else ""
             raise LabError(
                 f"{scenario.name} repeats a simulated run event by event, which real nodes "
-                f"cannot do; run it with {option('world', 'sim')}{its_seed}"
+                f"cannot do; run it with {option('world', WorldName.SIM)}{its_seed}"
             )
     if seed is not None:
-        raise LabError(f"a seed only applies to the simulator; add {option('world', 'sim')}")
+        raise LabError(
+            f"a seed only applies to the simulator; add {option('world', WorldName.SIM)}"
+        )
     return world, None
 
 
 def plan_runs(
-    scenarios: Sequence[Scenario], placement: Placement, world: str | None, seed: int | None
+    scenarios: Sequence[Scenario], placement: Placement, world: WorldName | None, seed: int | None
 ) -> Plan:
     """Choose the world and sizes of each scenario, and skip the scenarios that cannot run.
 

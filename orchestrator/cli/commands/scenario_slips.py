@@ -23,7 +23,7 @@ from orchestrator.utils.classes_file import ClassesFile
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.wrapping import wrapped
-from paxos.protocols import MULTI
+from paxos.protocols import ProtocolName
 from paxos.runner.run import RunRecord
 from paxos.scenario import Scenario
 
@@ -60,7 +60,7 @@ class SlipSearch:
         has_other_cause = (
             record.is_interrupted or result.first_broken or any(slip.is_error for slip in slips)
         )
-        if written.protocol == MULTI.name and result.unmet and not has_other_cause:
+        if written.protocol == ProtocolName.MULTI and result.unmet and not has_other_cause:
             from orchestrator.harness.older_election import (  # noqa: PLC0415 - slow to load
                 older_election_advice,
             )

@@ -14,7 +14,7 @@ from orchestrator.backends.spec import ClusterSpec, DiskUse, code_of
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT, ComposeSettings
 from orchestrator.cli.classes_option import CLASSES, read_classes
 from orchestrator.cli.commands.up_summary import print_docker_summary, print_local_summary
-from orchestrator.cli.options import NODES, TAKE_OVER, UNSAFE_OLDER_DISK_OPTION, WORLDS
+from orchestrator.cli.options import NODES, PROTOCOLS, TAKE_OVER, UNSAFE_OLDER_DISK_OPTION, WORLDS
 from orchestrator.cli.step_progress import StepProgress
 from orchestrator.console.spinner import showing_progress
 from orchestrator.utils.cluster_hints import ClusterHints
@@ -23,7 +23,8 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.option_hints import option
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.protocol_errors import other_is_running
-from paxos.protocols import MULTI, PROTOCOL_NAMES, SINGLE
+from paxos.protocols import ProtocolName
+from paxos.worlds import WorldName
 
 # Slow imports are deferred, to keep the other commands fast.
 # ruff: noqa: PLC0415
@@ -35,8 +36,8 @@ from paxos.protocols import MULTI, PROTOCOL_NAMES, SINGLE
 @click.option("--world", type=WORLDS, help="Containers (the default), or local processes.")
 @click.option(
     "--protocol",
-    type=click.Choice(PROTOCOL_NAMES),
-    default=SINGLE.name,
+    type=PROTOCOLS,
+    default=ProtocolName.SINGLE,
     help="Single-decree Paxos (the default), or Multi-Paxos with a key-value store for etcdctl.",
 )
 @click.option("--disk-faults", is_flag=True, help="Use throwaway disks, to allow disk faults.")
@@ -48,10 +49,10 @@ def up(
     nodes: str | None,
     *,
     take_over: bool,
-    world: str | None = None,
+    world: WorldName | None = None,
     disk_faults: bool = False,
     manual: bool = False,
-    protocol: str = SINGLE.name,
+    protocol: ProtocolName = ProtocolName.SINGLE,
     variant: str | None = None,
     classes: str | None = None,
     unsafe_older_disk: bool = False,
@@ -61,10 +62,10 @@ def up(
     Returns when every node and link is ready. The cluster runs until `paxos-lab down`.
     """
     count = int(nodes or DEFAULT_NODE_COUNT)
-    on_host = ClusterHints("docker", count, protocol).up
+    on_host = ClusterHints(WorldName.DOCKER, count, protocol).up
     need_host("`up`", "Compose runs on the host", f"run `{on_host}` there")
     paths = LabPaths.from_environment()
-    need_not_borrowed(paths, world or "docker", count)
+    need_not_borrowed(paths, world or WorldName.DOCKER, count)
     if snapshot := read_classes(classes, protocol=protocol, variant=variant):
         # Later commands check the file for edits, and may have another working directory.
         snapshot = replace(snapshot, path=str(Path(snapshot.path).absolute()))
@@ -72,14 +73,14 @@ def up(
         _need_variant(variant, protocol)
     is_throwaway = snapshot or variant or manual or disk_faults
     spec = ClusterSpec(
-        world or "docker",
+        world or WorldName.DOCKER,
         count,
         protocol=protocol,
         code=code_of(variant, snapshot),
         disks=DiskUse.THROWAWAY if is_throwaway else DiskUse.KEPT,
         manual=manual,
     )
-    if world == "local":
+    if world == WorldName.LOCAL:
         if unsafe_older_disk:
             _allow_older_local_disks(paths, spec)
         _up_local(paths, spec)
@@ -100,14 +101,16 @@ def _up_docker(
     if spec.is_throwaway:
         borrowed_cluster = live_session.borrowed(paths, [], throwaway=spec)
     else:
-        borrowed_cluster = live_session.borrowed(paths, [("docker", count)], protocol=protocol)
+        borrowed_cluster = live_session.borrowed(
+            paths, [(WorldName.DOCKER, count)], protocol=protocol
+        )
     with borrowed_cluster, StepProgress() as progress:
         if take_over:
             teardown.take_over([count])
         membership = provision.start_majority(
             paths, spec, progress.say, allows_older_disks=allows_older_disks
         )
-        if protocol == MULTI.name:
+        if protocol == ProtocolName.MULTI:
             # Normally the first lab command starts the live run. An external client such as etcdctl
             # cannot do that, so start the run now.
             progress.say("starting the live run, which records all events")
@@ -139,9 +142,11 @@ def _allow_older_local_disks(paths: LabPaths, spec: ClusterSpec) -> None:
     if spec.is_throwaway:
         # Throwaway disks are new at each start of the cluster.
         return
-    cluster = LocalCluster(paths, ClusterSpec("local", spec.node_count, protocol=spec.protocol))
+    cluster = LocalCluster(
+        paths, ClusterSpec(WorldName.LOCAL, spec.node_count, protocol=spec.protocol)
+    )
     borrowed_cluster = live_session.borrowed(
-        paths, [("local", spec.node_count)], protocol=spec.protocol
+        paths, [(WorldName.LOCAL, spec.node_count)], protocol=spec.protocol
     )
     with borrowed_cluster, contextlib.closing(cluster):
         cluster.own()
@@ -158,7 +163,7 @@ def _up_local(paths: LabPaths, spec: ClusterSpec) -> None:
     from orchestrator.backends.local.cluster import PORT_BASE
 
     count = spec.node_count
-    was_up = bool(live_client.cluster_daemons(paths, "local", count))
+    was_up = bool(live_client.cluster_daemons(paths, WorldName.LOCAL, count))
     spec = replace(spec, port_base=ComposeSettings.from_environment().port_base or PORT_BASE)
     erased = [] if was_up else _erased_disks_notice(paths, spec)
     with showing_progress(f"Starting {count} processes ..."):
@@ -167,15 +172,15 @@ def _up_local(paths: LabPaths, spec: ClusterSpec) -> None:
     print_local_summary(spec, daemon, erased, was_up=was_up)
 
 
-def _need_variant(variant: str, protocol: str) -> None:
+def _need_variant(variant: str, protocol: ProtocolName) -> None:
     """Check the value of ``--variant``.
 
     Raises:
         LabError: there is no such Multi-Paxos variant.
     """
-    if protocol != MULTI.name:
+    if protocol != ProtocolName.MULTI:
         raise LabError(
-            f"`up` runs only variants of Multi-Paxos; add {option('protocol', 'multi')}, "
+            f"`up` runs only variants of Multi-Paxos; add {option('protocol', ProtocolName.MULTI)}, "
             "or run a scenario with this variant"
         )
     from paxos.variants.multi import VARIANTS

@@ -12,7 +12,8 @@ from orchestrator.utils.cluster_hints import ClusterHints
 from orchestrator.utils.command_hints import command
 from orchestrator.utils.paths import PROJECT
 from paxos.events import node_key
-from paxos.protocols import MULTI
+from paxos.protocols import ProtocolName
+from paxos.worlds import WorldName
 
 if TYPE_CHECKING:
     from orchestrator.backends.membership import Membership
@@ -46,7 +47,7 @@ def print_docker_summary(
             f"These nodes are separate from the ordinary ones. They run {code}. {_THROWAWAY_NOTE}",
             *_variant_warning(spec),
         )
-    if membership.protocol == MULTI.name:
+    if membership.protocol == ProtocolName.MULTI:
         ports = [layout.paxos_port(number) for number in layout.node_ids]
         _print_endpoints(ports, membership.present, spec)
         return
@@ -90,7 +91,7 @@ def print_local_summary(
         *([f"Active faults: {'; '.join(active_faults)}."] if active_faults else []),
         *([live_state["warning"]] if "warning" in live_state else []),
     )
-    if spec.protocol == MULTI.name:
+    if spec.protocol == ProtocolName.MULTI:
         _print_endpoints(range(base + 1, base + count + 1), running, spec)
         return
     live_session.print_paragraphs(
@@ -172,7 +173,7 @@ def _describe_ports(layout: Layout) -> str:
     if override_in(PROJECT) and layout == Layout(DEFAULT_NODE_COUNT):
         from orchestrator.admin.inspector import open_inspector
 
-        with open_inspector(ClusterSpec("docker", count)) as cluster:
+        with open_inspector(ClusterSpec(WorldName.DOCKER, count)) as cluster:
             endpoints = {
                 n: published_endpoints(layout, n, container)
                 for n, container in cluster.containers.items()

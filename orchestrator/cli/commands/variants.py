@@ -7,6 +7,7 @@ import click
 
 from orchestrator.cli.options import JSON, SCHEDULER, jobs_option, protocol_option
 from orchestrator.utils.startup import Loading
+from paxos.protocols import ProtocolName
 
 
 def _complete(_context: Any, _parameter: Any, incomplete: str) -> list[str]:
@@ -30,7 +31,7 @@ def variants_command(
     as_json: bool,
     jobs: int | None = None,
     scheduler: str | None = None,
-    protocol: str = "single",
+    protocol: ProtocolName = ProtocolName.SINGLE,
 ) -> None:
     """Check that the bug in each broken variant of Paxos is caught.
 
@@ -46,7 +47,7 @@ def variants_command(
     if docs:
         click.echo(markdown() + multi_variants.markdown(), nl=False)
         return
-    run = multi_variants.run_multi_variants if protocol == "multi" else run_variants
+    run = multi_variants.run_multi_variants if protocol == ProtocolName.MULTI else run_variants
     sys.exit(run(names, as_json=as_json, jobs=jobs or 1, scheduler=scheduler))
 
 

@@ -25,8 +25,9 @@ from orchestrator.web.files import list_runs
 from orchestrator.web.live.proxy import Relay
 from orchestrator.web.security import host_name
 from orchestrator.web.serve import serve
-from paxos.protocols import SINGLE
+from paxos.protocols import ProtocolName
 from paxos.variants.multi import VARIANTS
+from paxos.worlds import WorldName
 
 _INDENT: Final = 9
 
@@ -34,12 +35,12 @@ _INDENT: Final = 9
 def run_web(
     paths: LabPaths,
     port: int,
-    world: str | None,
+    world: WorldName | None,
     node_count: int | None,
     *,
     disk_faults: bool = False,
     host_names: Sequence[str] = (),
-    protocol: str | None = None,
+    protocol: ProtocolName | None = None,
 ) -> None:
     """Serve the web UI until Ctrl-C. :class:`WantedCluster` selects the live cluster.
 
@@ -63,7 +64,7 @@ def run_web(
         world,
         node_count,
         disk_faults=disk_faults,
-        protocol=protocol or SINGLE.name,
+        protocol=protocol or ProtocolName.SINGLE,
         is_strict=protocol is not None,
     )
     relay = Relay(paths, wanted, tuple(VARIANTS))

@@ -23,7 +23,7 @@ from orchestrator.results.writer import ALL_STEPS
 from paxos.checker import Verdict
 from paxos.events import Event, event_id_of
 from paxos.events.rules import rule_label
-from paxos.protocols import MULTI
+from paxos.protocols import ProtocolName
 
 _MAX_INSTANCE_COUNT: Final = 20
 _SLIDE_BREAK: Final = "\n\n---\n\n"
@@ -43,7 +43,7 @@ def markdown_of(events: Sequence[Event], verdict: Verdict, options: FlowOptions)
     """Describe a run, given its events in merged order."""
     violations = verdict.violations[:1]
     required = {*options.events, *(event_id_of(violation.at) for violation in violations)}
-    describe = _multi_contents if verdict.protocol == MULTI.name else _single_contents
+    describe = _multi_contents if verdict.protocol == ProtocolName.MULTI else _single_contents
     contents = describe(events, verdict, options, required)
     results = [markdown_text(f"Violated: {rule_label(v.rule)}. {v.sentence}") for v in violations]
     results += [*_expectations(verdict), *contents.omissions]

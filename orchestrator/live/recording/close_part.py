@@ -41,7 +41,7 @@ from paxos.checker import OK, UNKNOWN, VIOLATED, Verdict
 from paxos.checker.input.sources import MERGED
 from paxos.checker.multi.start import START_FILE
 from paxos.events import Event, encode
-from paxos.protocols import MULTI
+from paxos.protocols import ProtocolName
 
 _NICE: Final = 5
 _MAX_JOINED_PARTS: Final = 8
@@ -71,7 +71,7 @@ def close_part(job_file: Path, staging: Path) -> list[dict[str, Any]]:
 
     _write_run(staging, description, events, window, lambda number: number > highest_before, job)
     write_history(staging, job["history"])
-    is_multi = description.get("protocol") == MULTI.name
+    is_multi = description.get("protocol") == ProtocolName.MULTI
     verdict, explanations = (
         _check_multi(folder, staging, job) if is_multi else check_and_explain(staging, is_long=True)
     )

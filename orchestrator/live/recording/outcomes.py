@@ -10,6 +10,7 @@ from paxos.checker import OK, UNKNOWN, VIOLATED, Verdict
 from paxos.checker.multi.summary import ANOMALIES
 from paxos.events.older_disk import older_disk_sentence
 from paxos.events.subject import BUILT_IN, subject_sentence
+from paxos.protocols import ProtocolName
 
 _SAFETY: Final = {
     OK: "Safety held.",
@@ -30,7 +31,7 @@ def outcome_of(run: str, verdict: Verdict, exit_code: int) -> Outcome:
         outcome["reason"] = verdict.unknown[0].reason
     if verdict.older_disks:
         outcome["older_disks"] = list(verdict.older_disks)
-    if verdict.protocol != "multi":
+    if verdict.protocol != ProtocolName.MULTI:
         if verdict.not_checked:
             outcome |= {"is_partial": True, "not_checked": verdict.not_checked}
         # Without any event of an instance, the checker's only complaint is that there is none.

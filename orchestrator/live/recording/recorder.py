@@ -32,7 +32,7 @@ from orchestrator.utils.classes_file import ClassesFile, classes_field
 from paxos.checker import VIOLATED
 from paxos.checker.multi.start import Start as InitialState
 from paxos.events.earlier import EARLIER_PREFIX
-from paxos.protocols import MULTI
+from paxos.protocols import ProtocolName
 from paxos.runner.multi.kv_operations import KvOperation
 from paxos.runner.operations import Operation
 from paxos.runner.run_table import run_table
@@ -203,7 +203,7 @@ class Recorder:
         """Whether the current part has reached its size limit."""
         is_large = self.part.live.feed.size >= MULTI_PART_BYTES * self._size_factor
         return self.watch.part_count >= self._size * self._size_factor or (
-            is_large and self._situation.protocol == MULTI.name
+            is_large and self._situation.protocol == ProtocolName.MULTI
         )
 
     @contextlib.contextmanager
@@ -246,7 +246,7 @@ class Recorder:
         ends = self._close(old, job | {"next_run": new.live.run}, is_last=False)
         if old.live.verdict is not None and old.live.verdict.result == VIOLATED:
             self._has_seen_violation = True
-        if self._situation.protocol == MULTI.name:
+        if self._situation.protocol == ProtocolName.MULTI:
             # The feeds of both parts have the events up to this consistent cut. The new part's
             # directory leaves them out, and its check continues from the old part's state.
             self._bounds["starts"] = {node: (end[0], end[1] + 1) for node, end in ends.items()}
@@ -316,7 +316,7 @@ class Recorder:
         self._progress = ProgressReader(len(self.watch.events.all), only_proposed=True)
         self.notes = self._new_notes()
         self.notes.steps += map(dict, self.faults.steps(settings, situation.in_force.values()))
-        if situation.protocol == MULTI.name:
+        if situation.protocol == ProtocolName.MULTI:
             # The exported scenario does not repeat the pending requests, so it must not wait for
             # them either.
             self._not_exported = {op.name for op in self._carried_requests}
@@ -346,7 +346,7 @@ class Recorder:
     def _history(self) -> list[dict[str, Any]]:
         """Return the current part's entries of ``history.jsonl``."""
         entries = self.record.operations.history()
-        if self._situation.protocol == MULTI.name:
+        if self._situation.protocol == ProtocolName.MULTI:
             # A workload makes many calls, and may span several parts.
             return [entry for entry in entries if entry["at_ns"] >= self._began_ns]
         request_numbers = {op.number for op in self._requests()}

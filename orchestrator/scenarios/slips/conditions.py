@@ -7,7 +7,7 @@ from orchestrator.scenarios.slips import field_types as types
 from orchestrator.scenarios.slips.slip import ScenarioWarning, passes_unmatched, quoted
 from paxos.events import LONG_VALUE_BYTES, logged_value
 from paxos.events.event_format import KINDS, NO_BALLOT
-from paxos.protocols import MULTI, protocol_info
+from paxos.protocols import ProtocolName, protocol_info
 from paxos.scenario import Names, Pattern, Patterns
 from paxos.scenario import pattern as fit
 from paxos.scenario.reading import closest, hint
@@ -54,7 +54,7 @@ def impossible_patterns(patterns: Patterns, names: Names) -> Iterator[ScenarioWa
     yield from _variables(patterns)
 
 
-def _other_protocol(event: str, protocol: str) -> str | None:
+def _other_protocol(event: str, protocol: ProtocolName) -> str | None:
     owner = types.protocol_of(event)
     if owner in {None, protocol}:
         return None
@@ -75,7 +75,7 @@ def _reasons(
         case fit.Is((None,)) if types.is_always_given(event, path):
             yield f'`{path}` of {event} is never null; write a value, or "*" for any'
         # The parser has checked the names of instances.
-        case fit.Is(values) if path != "instance" or names.protocol == MULTI.name:
+        case fit.Is(values) if path != "instance" or names.protocol == ProtocolName.MULTI:
             for value in values:
                 if value is not None and (advice := _advice(event, path, kind, value, names)):
                     yield f"`{path}` of {event} is never {quoted(value)}; {advice}"

@@ -3,7 +3,7 @@
 from typing import Final
 
 from paxos.events import CATALOGUE, messages
-from paxos.protocols import MULTI, SINGLE
+from paxos.protocols import ProtocolName
 
 EVENTS: Final = CATALOGUE["events"]
 ANY: Final = "any"
@@ -35,12 +35,12 @@ _MULTI_EVENTS: Final = frozenset(_NAMES[_NAMES.index("multi_recovered") :])
 """The catalogue lists the events of Multi-Paxos last."""
 
 
-def protocol_of(event: str) -> str | None:
+def protocol_of(event: str) -> ProtocolName | None:
     """Return the only protocol that logs an event, or ``None`` if both do."""
     if event in _MULTI_EVENTS:
-        return MULTI.name
+        return ProtocolName.MULTI
     is_message = event in messages.SENT or event in messages.RECEIVED
-    return SINGLE.name if is_message or "instance" in EVENTS[event]["fields"] else None
+    return ProtocolName.SINGLE if is_message or "instance" in EVENTS[event]["fields"] else None
 
 
 def fields_of(event: str) -> dict[str, str]:

@@ -9,7 +9,7 @@ from orchestrator.scenarios.slips.slip import ScenarioWarning, quoted
 from paxos.events import failpoints, messages
 from paxos.faults.scripted import rules_of
 from paxos.protocol.kinds import OTHER_INPUTS
-from paxos.protocols import MULTI
+from paxos.protocols import ProtocolName
 from paxos.scenario import IndexedEvents, Scenario
 from paxos.scenario import model as do
 from paxos.scenario.multi import actions
@@ -111,7 +111,7 @@ def _idle_failpoint(
 
     if not is_logged("failpoint_armed") or is_logged("failpoint_hit"):
         return None
-    kinds = actions.MESSAGE_KINDS if scenario.protocol == MULTI.name else messages.KINDS
+    kinds = actions.MESSAGE_KINDS if scenario.protocol == ProtocolName.MULTI else messages.KINDS
     if point != "between_sends":
         kinds = (*kinds, *OTHER_INPUTS.values())
     if failpoint.kind and failpoint.kind not in kinds:

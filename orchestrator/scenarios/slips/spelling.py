@@ -14,7 +14,7 @@ from orchestrator.scenarios.slips.slip import ScenarioWarning, listed, passes_un
 from paxos.events import CATALOGUE, Event, failpoints
 from paxos.faults.scripted import rules_of
 from paxos.protocol.effects import Timer
-from paxos.protocols import MULTI
+from paxos.protocols import ProtocolName
 from paxos.runner.script import rows_of
 from paxos.scenario import IndexedEvents, Patterns, Scenario
 from paxos.scenario import model as do
@@ -74,7 +74,7 @@ def _advice(event: str, path: str, value: Any, logged: list[Any], scenario: Scen
         return "write it in quotes" if str(value) in texts else None
     if value in (str(number) for number in logged if isinstance(number, int)):
         return "write it without quotes"
-    if scenario.protocol == MULTI.name and types.is_batch(event, path):
+    if scenario.protocol == ProtocolName.MULTI and types.is_batch(event, path):
         if value.startswith("["):
             return None
         return "it is a slot's whole batch, so write {contains: TEXT}, or use command_invoked"
@@ -119,7 +119,7 @@ def _nearly(word: str, texts: Sequence[str]) -> str | None:
 
 def _choices(event: str, path: str, scenario: Scenario) -> list[str]:
     """Return every text that a field can have in this scenario, or nothing if that is open."""
-    is_multi = scenario.protocol == MULTI.name
+    is_multi = scenario.protocol == ProtocolName.MULTI
     steps = [step.action for step in scenario.steps]
     choices: Sequence[str] = ()
     if path == "kind":
@@ -140,7 +140,11 @@ def _choices(event: str, path: str, scenario: Scenario) -> list[str]:
 
 def _proposed_values(event: str, path: str, scenario: Scenario) -> list[str]:
     """Return the values of the proposals, if a field has a value of single-decree Paxos."""
-    if scenario.protocol == MULTI.name or scenario.sandbox or types.type_at(event, path) != "value":
+    if (
+        scenario.protocol == ProtocolName.MULTI
+        or scenario.sandbox
+        or types.type_at(event, path) != "value"
+    ):
         return []
     values = [step.action.value for step in scenario.steps if isinstance(step.action, do.Propose)]
     measured = [name for row in rows_of(scenario).values() for name in row]

@@ -2,12 +2,15 @@
 
 from orchestrator.scenarios.slips.conditions import impossible_patterns
 from orchestrator.scenarios.slips.slip import ScenarioWarning, failed_search
+from paxos.protocols import ProtocolName
 from paxos.scenario import Names, ScenarioError
 from paxos.scenario.patterns import read_patterns
 from paxos.scenario.reading import DataNode
 
 
-def slips_of_wait(patterns: object, node_count: int, protocol: str) -> list[ScenarioWarning]:
+def slips_of_wait(
+    patterns: object, node_count: int, protocol: ProtocolName
+) -> list[ScenarioWarning]:
     """Return the slips in patterns that are given as plain data. This function never raises."""
     members = tuple(f"n{number + 1}" for number in range(node_count))
     try:

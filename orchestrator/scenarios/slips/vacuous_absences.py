@@ -9,7 +9,7 @@ from orchestrator.scenarios.slips import field_types as types
 from orchestrator.scenarios.slips.inputs import Inputs
 from orchestrator.scenarios.slips.slip import ScenarioWarning, listed, quoted
 from paxos.events import LONG_VALUE_BYTES, logged_value
-from paxos.protocols import MULTI
+from paxos.protocols import ProtocolName
 from paxos.scenario import IndexedEvents, Pattern, Patterns, Scenario
 from paxos.scenario import model as do
 from paxos.scenario import pattern as fit
@@ -71,7 +71,7 @@ def _reasons(
                 continue
             if path == "step":
                 yield path, _why_no_step(single, scenario)
-            elif scenario.protocol == MULTI.name:
+            elif scenario.protocol == ProtocolName.MULTI:
                 yield path, _why_not_in_store(pattern.event, path, single, inputs, log)
             else:
                 yield path, _why_not_proposed(pattern, path, single, inputs)

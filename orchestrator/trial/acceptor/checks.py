@@ -22,6 +22,7 @@ from orchestrator.trial.targets.base import TimeIsUp, TrialError
 from orchestrator.trial.targets.process import LocalProgram
 from orchestrator.utils.paths import LabPaths
 from paxos.protocol import Ballot
+from paxos.worlds import WorldName
 
 _MAX_KILLS: Final = 20
 _MIN_KILLED_WRITES: Final = 3
@@ -71,7 +72,7 @@ def killed_at_reply(trial: Trial) -> PartResult:
 
     The kill races with the program's write, so the test is repeated many times.
     """
-    if trial.program.world == "docker":
+    if trial.program.world == WorldName.DOCKER:
         return PartResult(Outcome.NOT_CHECKED, "Docker cannot kill a container fast enough")
     cases = sequences.around(Crash.AT_REPLY)
     count = 0

@@ -17,6 +17,7 @@ from orchestrator.trial.targets.base import MECHANISMS, MEMBERS
 from orchestrator.utils.paths import LabPaths
 from paxos.checker import Verdict, check_lines, merge
 from paxos.events import Event, closing_fields, narrate
+from paxos.worlds import WorldName
 
 
 class TrafficCapture:
@@ -35,7 +36,7 @@ class TrafficCapture:
         node: str = "n1",
         *,
         acceptors_only: bool = False,
-        world: str = "local",
+        world: WorldName = WorldName.LOCAL,
         members: Sequence[str] = MEMBERS,
     ) -> None:
         self._node = node
@@ -53,7 +54,7 @@ class TrafficCapture:
             run=name,
             scenario=name,
             title=title,
-            world=world,
+            world=str(world),
             members=list(members),
             instances=dict(instances),
             predict="",

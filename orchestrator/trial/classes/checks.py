@@ -40,6 +40,7 @@ from paxos.simulator.implementation import Implementation
 from paxos.simulator.player import play
 from paxos.simulator.seed_loop import LIVENESS, Tally
 from paxos.variant_lookup import protocol_under_test
+from paxos.worlds import WorldName
 
 _MODELS: Final = (
     explorer.Model(3, proposing=1, values=1, ballots=1, crashes=1, whole_steps=True),
@@ -177,7 +178,7 @@ class ClassChecks:
             return PartResult(Outcome.NOT_CHECKED, reason)
         scenario = replace(parse(OWN_CLASSES, _ON_PROCESSES), variant=OWN_CLASSES)
         code = ClassesCode(path=self._guard.path)
-        spec = ClusterSpec("local", 3, code=code, disks=DiskUse.TEMPORARY)
+        spec = ClusterSpec(WorldName.LOCAL, 3, code=code, disks=DiskUse.TEMPORARY)
         with contextlib.closing(LocalCluster(LabPaths(self._folder), spec)) as cluster:
             cluster.open()
             with contextlib.closing(Clients(cluster)) as clients:

@@ -19,10 +19,11 @@ from paxos.events import closing_fields, encode
 from paxos.events.rules import OWN_CLASSES
 from paxos.grading.rule_check import first_failure
 from paxos.protocol import Roles
-from paxos.protocols import SINGLE
+from paxos.protocols import ProtocolName
 from paxos.runner.run_table import run_table
 from paxos.sandbox.user_code.checks import Check, Run
 from paxos.sandbox.user_code.grade import check_roles
+from paxos.worlds import WorldName
 
 
 def check_rules(roles: Roles, classes: ClassesFile | None = None) -> PartResult:
@@ -73,11 +74,11 @@ def _table_of(run: Run) -> dict[str, Any]:
         run=OWN_CLASSES,
         scenario=OWN_CLASSES,
         title="A run with your code",
-        world="sim",
+        world=WorldName.SIM,
         members=members,
         instances=instances,
         pieces=closing_fields(run.events, dict.fromkeys(members, (1, 1)), instances)["pieces"],
         settings={},
         variant=OWN_CLASSES,
-        protocol=SINGLE.name,
+        protocol=ProtocolName.SINGLE,
     )

@@ -29,6 +29,7 @@ from paxos.runner.outcomes import ClientAnswer, Exit
 from paxos.scenario import IndexedEvents
 from paxos.scenario import model as do
 from paxos.scenario.verb import DOWN
+from paxos.worlds import WorldName
 
 _STOP_TIMEOUT_S: Final = 1.0
 _REQUESTS: Final = ("prepare", "accept", "learn")
@@ -59,10 +60,10 @@ class RelayedBackend(WatchedBackend):
     """A backend that controls processes and links, but has no access to the nodes' internals."""
 
     def __init__(
-        self, name: str, nodes: Mapping[str, ProgramNode], seed: int, until: float
+        self, world: WorldName, nodes: Mapping[str, ProgramNode], seed: int, until: float
     ) -> None:
         super().__init__(Watch({}))
-        self.name = name
+        self.name = world
         self.members = tuple(nodes)
         self.watch.begin({node: Start(1, 1) for node in self.members})
         self.recorder: Final = TrafficRecorder(self.members, self.watch.put)

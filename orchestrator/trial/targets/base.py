@@ -10,9 +10,10 @@ import grpc
 
 from node.wire import paxos_pb2, paxos_pb2_grpc
 from orchestrator.utils.errors import LabError
+from paxos.worlds import WorldName
 
 MEMBERS: Final = ("n1", "n2", "n3")
-MECHANISMS: Final = {"local": "signal", "docker": "docker"}
+MECHANISMS: Final = {WorldName.LOCAL: "signal", WorldName.DOCKER: "docker"}
 """How nodes are killed and paused in each world. The log records it in the ``mechanism`` field."""
 CHANNEL_OPTIONS: Final = (
     ("grpc.use_local_subchannel_pool", 1),
@@ -123,7 +124,7 @@ class Program(Protocol):
     """The implementation under test, as a factory for nodes."""
 
     @property
-    def world(self) -> str:
+    def world(self) -> WorldName:
         """Where the nodes run: ``local`` or ``docker``."""
 
     def node(self, name: str = "n1") -> contextlib.AbstractContextManager[ProgramNode]:

@@ -19,6 +19,7 @@ from orchestrator.trial.output import Buffer, Excerpt
 from orchestrator.trial.targets import supervisor
 from orchestrator.trial.targets.base import MEMBERS, ExitText, ProgramNode, TrialError, contract
 from orchestrator.utils.signals import undisturbed
+from paxos.worlds import WorldName
 
 _DRAIN_PAUSE_S: Final = 0.005
 
@@ -27,7 +28,7 @@ _DRAIN_PAUSE_S: Final = 0.005
 class LocalProgram:
     """A program that is started with the command ``words`` in the current directory."""
 
-    world = "local"
+    world = WorldName.LOCAL
 
     words: Sequence[str]
     environment: Mapping[str, str] = field(default_factory=dict)

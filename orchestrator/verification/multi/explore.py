@@ -49,10 +49,12 @@ from paxos.explorer.multi.scenario import Script
 from paxos.explorer.multi.search import Explored, Search
 from paxos.multi_protocol.limits import LIMITS
 from paxos.multi_protocol.replica import Replica
+from paxos.protocols import ProtocolName
 from paxos.scenario import parse
 from paxos.simulator.player import play
 from paxos.variants.multi import VARIANTS
 from paxos.variants.multi.locks import LOCK_VARIANTS
+from paxos.worlds import WorldName
 
 _UNTIL: Final = {"nothing": (), "broken": tuple(ALWAYS), "agreement": ("agreement",)}
 _SEED: Final = 1
@@ -96,7 +98,7 @@ def run_multi_explore(names: Sequence[str], options: MultiExploreOptions) -> int
     Raises:
         LabError: there is no such model or variant, or a bound is out of range.
     """
-    implementation_of(options.variant, protocol="multi")
+    implementation_of(options.variant, protocol=ProtocolName.MULTI)
     if options.variant and VARIANTS[options.variant] in LOCK_VARIANTS:
         raise LabError(
             f"no model has leases or watches, so none can expose {options.variant}; "
@@ -288,7 +290,7 @@ def _replay(console: Console, name: str, data: dict[str, Any]) -> dict[str, Any]
     paths = LabPaths.from_environment()
     variant = data.get("variant")
     scenario = parse(name, data)
-    implementation = implementation_of(variant, protocol="multi")
+    implementation = implementation_of(variant, protocol=ProtocolName.MULTI)
     try:
         run = play(scenario, data["nodes"], _SEED, implementation)
     except Exception as error:
@@ -306,7 +308,7 @@ def _replay(console: Console, name: str, data: dict[str, Any]) -> dict[str, Any]
         data["steps"] = data.pop("steps")
     session = Session(paths, silent=True, seed=_SEED)
     with interruptible(), contextlib.closing(session):
-        result = session.run_and_print(plan_run(parse(name, data), "sim", data["nodes"]))
+        result = session.run_and_print(plan_run(parse(name, data), WorldName.SIM, data["nodes"]))
     path = result.folder / f"{name}.yaml"
     write_scenario(path, data)
     if violations:

@@ -40,11 +40,13 @@ from paxos.checker import check_lines
 from paxos.events.multi.rules import LOG_RULES
 from paxos.events.rules import RULEBOOK, rule_label
 from paxos.multi_protocol.replica import Replica
+from paxos.protocols import ProtocolName
 from paxos.simulator.multi.fuzz import run_seed, violated_rules
 from paxos.simulator.player import play
 from paxos.simulator.seed_loop import first_failure
 from paxos.variants.clauses import contradiction, rule_links
 from paxos.variants.multi import VARIANTS
+from paxos.worlds import WorldName
 
 SEED_LIMIT: Final = 1_000
 """The fuzzer gives up on a variant after this many seeds."""
@@ -93,7 +95,7 @@ class Detection:
 
 def detect(name: str) -> Detection:
     """Simulate a variant's scenario, and fuzz the variant until a seed violates safety."""
-    implementation = implementation_of(name, protocol="multi")
+    implementation = implementation_of(name, protocol=ProtocolName.MULTI)
     expected_rule = read_scenario(find_scenario(name)).breaks
     scenario_rules = _scenario_rules(name)
     unsafe = first_failure(
@@ -109,7 +111,7 @@ def detect(name: str) -> Detection:
 
 def _scenario_rules(name: str) -> tuple[str, ...]:
     scenario = read_scenario(find_scenario(name))
-    implementation = implementation_of(name, protocol="multi")
+    implementation = implementation_of(name, protocol=ProtocolName.MULTI)
     record = play(scenario, scenario.node_counts[0], SCENARIO_SEED, implementation)
     return violated_rules(check_lines(record.events))
 
@@ -123,7 +125,7 @@ def run_multi_variants(
         LabError: there is no such variant.
     """
     for name in names:
-        implementation_of(name, protocol="multi")
+        implementation_of(name, protocol=ProtocolName.MULTI)
     tasks = [partial(detect, name) for name in names or VARIANTS]
     with closing(parallel.results(tasks, jobs, scheduler)) as results:
         detections = list(results)
@@ -208,7 +210,7 @@ def simulate(name: str) -> int:
     # A message flow longer than ``rows`` lines is shortened. ``alone`` marks this as the only run.
     session = Session(LabPaths.from_environment(), 0, rows=SCREEN, alone=True, seed=SCENARIO_SEED)
     with interruptible(), closing(session):
-        session.run_series([plan_run(scenario, "sim", scenario.node_counts[0])])
-        options = {"world": "sim", "seed": SCENARIO_SEED}
+        session.run_series([plan_run(scenario, WorldName.SIM, scenario.node_counts[0])])
+        options = {"world": WorldName.SIM, "seed": SCENARIO_SEED}
         session.show_end(command_to_repeat(["scenario", name], options))
     return 0 if session.results and session.results[0].caught else 1

@@ -29,6 +29,7 @@ from orchestrator.verification.real_fuzz.options import Options
 from orchestrator.verification.real_fuzz.runner import WorkloadOutcome, WorkloadRunner
 from orchestrator.verification.real_fuzz.summary import Summary
 from paxos.simulator.multi.fuzz import needs_reconfiguration, needs_replacement
+from paxos.worlds import WorldName
 
 
 def run_real_fuzz(options: Options, paths: LabPaths, *, as_json: bool) -> int:
@@ -44,7 +45,7 @@ def run_real_fuzz(options: Options, paths: LabPaths, *, as_json: bool) -> int:
         reconfigures=options.reconfigures or needs_reconfiguration(implementation),
     )
     console = make_console(stderr=as_json)
-    nodes = "containers" if options.world == "docker" else "local processes"
+    nodes = "containers" if options.world == WorldName.DOCKER else "local processes"
     nodes += " that run Multi-Paxos" if options.is_multi else ""
     paragraph(
         console,
@@ -116,7 +117,7 @@ def _start_cluster(options: Options, paths: LabPaths, stack: contextlib.ExitStac
         protocol=options.protocol,
         limits=",".join(f"{name}={limit}" for name, limit in options.limits.items()),
     )
-    if options.world == "local":
+    if options.world == WorldName.LOCAL:
         local = LocalCluster(paths, spec, keeps_disks=False)
         stack.callback(local.close)
         local.open()

@@ -8,12 +8,13 @@ from orchestrator.utils.classes_file import ClassesFile
 from orchestrator.utils.repeat_hints import command_to_repeat
 from orchestrator.verification.real_fuzz.draw import draw_limits
 from paxos.events.rules import OWN_CLASSES
-from paxos.protocols import MULTI, SINGLE, protocol_info
+from paxos.protocols import ProtocolName, protocol_info
 from paxos.simulator.fuzz import LIVENESS_S
+from paxos.worlds import WorldName
 
 DEFAULT_SECONDS: Final = 30.0
 DEFAULT_CLIENT_COUNT: Final = 8
-DEFAULT_RATES: Final = {"local": 5.0, "docker": 1.0}
+DEFAULT_RATES: Final = {WorldName.LOCAL: 5.0, WorldName.DOCKER: 1.0}
 """Faults per second. Docker needs much longer to restart a node or to reconnect a link."""
 
 
@@ -29,7 +30,7 @@ class Options:
         reconfigures: whether they include changes of the voters.
     """
 
-    world: str
+    world: WorldName
     seed: int
     rate: float
     seconds: float = DEFAULT_SECONDS
@@ -37,7 +38,7 @@ class Options:
     client_count: int = DEFAULT_CLIENT_COUNT
     variant: str | None = None
     stall_limit_s: float = LIVENESS_S
-    protocol: str = SINGLE.name
+    protocol: ProtocolName = ProtocolName.SINGLE
     replaces: bool = False
     classes: ClassesFile | None = None
     reconfigures: bool = False
@@ -50,7 +51,7 @@ class Options:
     @property
     def is_multi(self) -> bool:
         """Whether the nodes run Multi-Paxos."""
-        return self.protocol == MULTI.name
+        return self.protocol == ProtocolName.MULTI
 
     @property
     def limits(self) -> dict[str, int]:
@@ -68,7 +69,7 @@ class Options:
     def repeat_command(self) -> str:
         """The command that repeats the run, without the options that have their default."""
         values_and_defaults = [
-            ("protocol", self.protocol, SINGLE.name),
+            ("protocol", self.protocol, ProtocolName.SINGLE),
             ("world", self.world, None),
             ("seed", self.seed, None),
             ("time", f"{self.seconds:g}", None),

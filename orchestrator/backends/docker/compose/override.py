@@ -7,7 +7,7 @@ from typing import Final
 from orchestrator.backends import topology
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT, DEFAULT_SETTINGS, Layout
 from orchestrator.utils.resources import enclosing_clone
-from paxos.protocols import SINGLE
+from paxos.protocols import ProtocolName
 
 NOT_APPLYING: Final = "not applying"
 # In Compose's order of preference.
@@ -54,7 +54,7 @@ def _why_generated(layout: Layout, without: Collection[str]) -> str:
     """Return when a generated file replaces ``docker-compose.yml``, or "" if it does not now."""
     if layout.unsafe:
         return "for throwaway containers"
-    if layout.protocol != SINGLE.name:
+    if layout.protocol != ProtocolName.SINGLE:
         return "for Multi-Paxos"
     if layout.node_count != DEFAULT_NODE_COUNT:
         return f"for {layout.node_count} nodes"

@@ -8,7 +8,7 @@ from ruamel.yaml.comments import CommentedMap
 from ruamel.yaml.scalarstring import DoubleQuotedScalarString as Quoted
 
 from orchestrator.backends.topology import Layout
-from paxos.protocols import MULTI
+from paxos.protocols import MULTI, ProtocolName
 
 MULTI_FILE: Final = "docker-compose.multi.yml"
 _MULTI_HEAD: Final = f"""\
@@ -22,7 +22,7 @@ _MULTI_HEAD: Final = f"""\
 
 def multi_override(layout: Layout) -> str:
     """Return the text of the file that changes a cluster's Compose file to Multi-Paxos."""
-    layout = Layout(layout.node_count, layout.settings, protocol=MULTI.name)
+    layout = Layout(layout.node_count, layout.settings, protocol=ProtocolName.MULTI)
     services: dict[str, Any] = {"format": {"environment": dict(MULTI.environment)}}
     for node in layout.members:
         services[node] = {"environment": dict(MULTI.environment), "labels": dict(MULTI.labels)}

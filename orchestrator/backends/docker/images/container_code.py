@@ -17,7 +17,8 @@ from orchestrator.backends.spec import ClusterSpec
 from orchestrator.utils.cluster_hints import ClusterHints
 from orchestrator.utils.container import IN_CONTAINER, START_MULTI_NODES, START_NODES
 from orchestrator.utils.errors import LabError
-from paxos.protocols import SINGLE
+from paxos.protocols import ProtocolName
+from paxos.worlds import WorldName
 
 _ENGINE_LIMIT_S: Final = 5.0
 _KEPT_IMAGE_COUNT: Final = 16
@@ -34,10 +35,10 @@ def containers_warning(spec: ClusterSpec) -> str:
             with_current_names(layout, existing).container_name, layout.node_ids
         )
         code = [_code_of(api, name, existing[name]["ImageID"]) for name in names]
-        protocol = protocol_of(layout, existing) or SINGLE.name
-        up = ClusterHints("docker", spec.node_count, protocol).up
+        protocol = protocol_of(layout, existing) or ProtocolName.SINGLE
+        up = ClusterHints(WorldName.DOCKER, spec.node_count, protocol).up
         if IN_CONTAINER:
-            up = f"{START_NODES if protocol == SINGLE.name else START_MULTI_NODES} --build"
+            up = f"{START_NODES if protocol == ProtocolName.SINGLE else START_MULTI_NODES} --build"
         remedy = "repeat your `up` command" if spec.is_throwaway else f"run `{up}`"
         return outdated_warning(code, remedy)
     return ""
