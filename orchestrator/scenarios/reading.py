@@ -9,6 +9,7 @@ from orchestrator.scenarios.cache import CacheEntry
 from orchestrator.scenarios.multi_catalog import name_of
 from orchestrator.utils.errors import LabError
 from paxos.limits import MAX_ERROR_COUNT, shortened
+from paxos.runner.recipe_commands import read_sandbox_field
 from paxos.scenario import Path as DataPath
 from paxos.scenario import Scenario, ScenarioError, parse
 from paxos.scenario.reading import NoTextError
@@ -66,9 +67,7 @@ def _parse_file(path: Path) -> tuple[Scenario, dict[str, Any]]:
 def _validated(scenario: Scenario) -> Scenario:
     """Validate the ``sandbox`` field, which the scenario parser keeps as plain data."""
     if scenario.sandbox is not None:
-        from paxos.sandbox.recipe import recipe_of_export  # noqa: PLC0415 - slow to load
-
-        recipe_of_export(scenario, min(scenario.node_counts), seed=0)
+        read_sandbox_field(scenario, min(scenario.node_counts))
     return scenario
 
 

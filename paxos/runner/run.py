@@ -165,6 +165,21 @@ class Player:
         return began_ns
 
 
+@dataclass(frozen=True, slots=True)
+class SkippedCommand:
+    """A command that was skipped, because it was not possible when its turn came.
+
+    Attributes:
+        command: the command's index, from 0.
+        after: the number of events in the log at that point.
+        sentence: why the command was not possible.
+    """
+
+    command: int
+    after: int
+    sentence: str
+
+
 @dataclass(slots=True)
 class RunRecord:
     """The record of a run, whether or not its steps succeeded.
@@ -182,6 +197,7 @@ class RunRecord:
         kept_disks: ``chosen`` and ``memories`` for ``start.json``, if the disks were not empty.
         election: the Multi-Paxos election that the nodes ran, unless it is the current one.
         after_steps: where each node's log ended after the last step, if an expectation needs that.
+        skipped_commands: the commands in the scenario's ``sandbox`` that were not possible.
     """
 
     scenario: Scenario
@@ -199,6 +215,7 @@ class RunRecord:
     kept_disks: dict[str, Any] = field(default_factory=dict)
     election: OtherElection | None = field(default=None, repr=False, kw_only=True)
     after_steps: dict[str, Position] = field(default_factory=dict, repr=False, kw_only=True)
+    skipped_commands: tuple[SkippedCommand, ...] = field(default=(), repr=False, kw_only=True)
 
     @property
     def backend(self) -> Backend:

@@ -20,17 +20,10 @@ from paxos.limits import LimitError, check_json
 from paxos.protocol import node_name
 from paxos.reach.answer import answer as answer_question
 from paxos.reach.question import Question, QuestionError, read_table
+from paxos.runner.recipe_commands import MAX_EVENTS, MAX_TEXT_CHARS
 from paxos.sandbox.logs import check_jsonl
 from paxos.sandbox.own_implementation import using_roles
-from paxos.sandbox.recipe import (
-    MAX_EVENTS,
-    MAX_TEXT_CHARS,
-    VERSION,
-    SandboxError,
-    Stories,
-    quoted,
-    read_recipe,
-)
+from paxos.sandbox.recipe import VERSION, SandboxError, Stories, quoted, read_recipe
 from paxos.sandbox.running import played, run
 from paxos.sandbox.stories import bundled_stories
 from paxos.sandbox.user_code.answers import ExerciseError, file_text, guarded_roles

@@ -13,10 +13,10 @@ from paxos.checker import check_lines
 from paxos.events import event_id_of
 from paxos.events.rules import rule_label
 from paxos.explorer import ALWAYS
-from paxos.sandbox import recipe as recipes
+from paxos.runner import recipe_commands
 from paxos.sandbox.logs import table_of
 from paxos.sandbox.play import Play
-from paxos.sandbox.recipe import SandboxError, Stories, read_recipe
+from paxos.sandbox.recipe import VERSION, SandboxError, Stories, read_recipe
 from paxos.sandbox.running import played
 from paxos.scenario.verbs import WAITS
 
@@ -99,8 +99,8 @@ def as_branch(
         draft = _extended_recipe(result, prefix_recipe, stories)
         first = len(prefix_recipe["commands"])
     count = len(draft["commands"])
-    if count > recipes.MAX_COMMANDS:
-        return None, _TOO_LONG.format(recipes.MAX_COMMANDS, count)
+    if count > recipe_commands.MAX_COMMANDS:
+        return None, _TOO_LONG.format(recipe_commands.MAX_COMMANDS, count)
     try:
         branch = _run_counterexample(draft, first, after, rule, result["instance"], stories)
     except SandboxError as error:
@@ -116,7 +116,7 @@ def as_branch(
 def _recipe_of_scenario(scenario: Mapping[str, Any]) -> dict[str, Any]:
     """Convert a scenario with manual delivery to a recipe."""
     return {
-        "v": recipes.VERSION,
+        "v": VERSION,
         "seed": SEED,
         "nodes": scenario["nodes"],
         "variant": scenario.get("variant"),
@@ -147,7 +147,7 @@ def _commands(steps: Sequence[Mapping[str, Any]], instance: str | None) -> Itera
             continue
         if instance is not None and verb in _VERBS_WITH_INSTANCE:
             content = {**content, "instance": instance}
-        yield {"after": recipes.MAX_EVENTS, "do": {verb: content}}
+        yield {"after": recipe_commands.MAX_EVENTS, "do": {verb: content}}
 
 
 def _run_counterexample(

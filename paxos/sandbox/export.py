@@ -13,11 +13,11 @@ from typing import Any, Final
 
 from paxos.events.quorums import sizes_field
 from paxos.protocols import ProtocolName
-from paxos.sandbox.background import BackgroundAction, in_background
 from paxos.sandbox.play import Play
 from paxos.sandbox.recipe import Recipe, Stories
 from paxos.scenario import VERSION
 from paxos.scenario import model as do
+from paxos.scenario.background import BackgroundAction, in_background
 from paxos.scenario.file import NODE_COUNTS
 from paxos.scenario.multi.actions import Applied
 from paxos.worlds import WorldName

@@ -1,7 +1,8 @@
 """The sandbox's cluster for Multi-Paxos: the simulator's, with the sandbox's limits and commands."""
 
 from paxos.runner.errors import NotPossible
-from paxos.sandbox.recipe import OnMessage, Recipe
+from paxos.runner.recipe_commands import OnMessage
+from paxos.sandbox.recipe import Recipe
 from paxos.sandbox.takeover import RememberingNetwork
 from paxos.sandbox.world import InterruptibleBackend, SandboxWorld
 from paxos.scenario.multi.actions import TIMEOUT_MS

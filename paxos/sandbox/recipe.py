@@ -2,58 +2,44 @@
 
 A recipe may come from an untrusted link, so every size is bounded and the whole recipe is
 validated before anything runs. A story is a bundled scenario with which a recipe may start.
+:mod:`paxos.runner.recipe_commands` reads the fields ``commands`` and ``limits``.
 """
 
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from typing import Any, Final
 
 from paxos.protocols import PROTOCOL_NAMES, ProtocolName, protocol_info
 from paxos.quorums import NOT_WITH_VARIANT
-from paxos.runner.script import AtEvent, TimedCommand, number_instances, rows_of
-from paxos.sandbox.background import BackgroundAction, in_background
+from paxos.runner.recipe_commands import (
+    BY_HAND,
+    DEFAULT_LINES,
+    DEFAULT_MS,
+    RecipeCommand,
+    check_size,
+    read_commands,
+    read_limits,
+    read_sandbox_field,
+)
+from paxos.runner.script import AtEvent, TimedCommand, rows_of
 from paxos.sandbox.own_implementation import implementation_named
-from paxos.scenario import Names, Scenario, ScenarioError, Step, parse, read_step, verbs
+from paxos.scenario import Names, Scenario, ScenarioError, parse
 from paxos.scenario.file import QUORUMS
 from paxos.scenario.multi import fields as multi_fields
-from paxos.scenario.multi.actions import Workload
-from paxos.scenario.multi.leader import targets_leader
-from paxos.scenario.multi.protocols import AUTOMATIC, verbs_of
-from paxos.scenario.reading import DataNode, Fields, Path, dotted
+from paxos.scenario.reading import DataNode, Fields, dotted
 from paxos.scenario.steps import read_settings
-from paxos.scenario.verb import Place, Role
 from paxos.simulator.implementation import CORRECT, Implementation, with_sizes
 from paxos.variants import UnknownVariant
 
 VERSION: Final = 1
 MAX_NODES: Final = 9
-MAX_COMMANDS: Final = 500
-MAX_EVENTS: Final = 200_000
 MAX_SEED: Final = 2**53 - 1
 """The largest integer that JavaScript and Python both hold exactly."""
-MAX_MS: Final = 3_600_000
-MAX_TEXT_CHARS: Final = 200
-"""The maximum number of characters in a value or any other string of a recipe."""
-MAX_ELEMENTS: Final = 60_000
-"""The maximum total number of strings, numbers, lists and mappings in a recipe."""
-_MAX_DEPTH: Final = 12
-_MAX_OPERATIONS: Final = 1_000
-"""The maximum size of a workload. If all nodes are down, its requests all fail in one step."""
 _MAX_QUOTED_CHARS: Final = 60
 
-DEFAULT_LINES: Final = 20_000
-DEFAULT_MS: Final = 120_000
 INSTANCE: Final = "fruit"
 """The default instance name, as in a scenario."""
-
-MESSAGE_VERBS: Final = tuple(verb.name for verb in verbs.IN_FLIGHT)
-"""Sandbox-only commands for one message in flight. They identify the message by its send event."""
-BY_HAND: Final = "by_hand"
-"""The command that switches to manual delivery of every message and timer.
-
-If the recipe's scenario already uses manual delivery, the command only ends the scenario.
-"""
 
 Stories = Mapping[str, Any]
 """The scenarios that a recipe may start with, as plain data, by name (``broken/number-reused``)."""
@@ -70,42 +56,6 @@ def quoted(value: object) -> str:
     """Return a value's ``repr`` for an error message, shortened if it is long."""
     text = repr(value)
     return text if len(text) <= _MAX_QUOTED_CHARS else f"{text[:_MAX_QUOTED_CHARS]}…"
-
-
-@dataclass(frozen=True, slots=True)
-class OnMessage:
-    """A command for one message in flight.
-
-    Attributes:
-        verb: one of :data:`MESSAGE_VERBS`.
-        message: the ID of the event that sent it, such as ``n1/1/20``.
-        delay_ms: the extra delay, for ``delay_message``.
-    """
-
-    verb: str
-    message: str
-    delay_ms: int = 0
-
-
-@dataclass(frozen=True, slots=True)
-class RecipeCommand:
-    """A command to run once the log has ``after`` events.
-
-    Attributes:
-        steps: pairs of a parsed step and the same step as plain data. There is one pair, or two
-            for a restart.
-        on_message: a command for one message, instead of steps.
-        takes_over: switch to manual delivery, instead of steps.
-        hands_back: switch to automatic delivery, instead of steps.
-        say: a caption that is logged before the command, or empty.
-    """
-
-    after: int
-    steps: tuple[tuple[Step, Mapping[str, Any]], ...] = ()
-    on_message: OnMessage | None = None
-    takes_over: bool = False
-    hands_back: bool = field(default=False, kw_only=True)
-    say: str = field(default="", kw_only=True)
 
 
 @dataclass(frozen=True, slots=True)
@@ -167,9 +117,13 @@ def read_recipe(data: object, stories: Stories) -> Recipe:
         SandboxError: the recipe is invalid. The message names the first problem, and where in
             the recipe it is.
     """
-    _check_size(data)
+    node = DataNode(data)
     try:
-        return _read(DataNode(data), stories)
+        check_size(node)
+    except ScenarioError as error:
+        raise SandboxError(error.reason) from error
+    try:
+        return _read(node, stories)
     except ScenarioError as error:
         place = dotted(error.path) if error.path else "the recipe"
         raise SandboxError(f"{place}: {error.reason}") from error
@@ -223,32 +177,6 @@ def rewound(
     if scenario_continues or not becomes_manual:
         commands.append({"after": at, "do": {BY_HAND: True}})
     return {**recipe, "commands": commands}
-
-
-def _check_size(data: object) -> None:
-    """Reject data that is too large or too deeply nested, before it is parsed."""
-    count = 0
-    level = [data]
-    for _ in range(_MAX_DEPTH):
-        next_level: list[object] = []
-        for part in level:
-            if isinstance(part, str) and len(part) > MAX_TEXT_CHARS:
-                raise SandboxError(
-                    f"the recipe has a string of {len(part)} characters; the limit is {MAX_TEXT_CHARS}"
-                )
-            if isinstance(part, Mapping):
-                next_level += [*part.keys(), *part.values()]
-            elif isinstance(part, list):
-                next_level += part
-        count += len(next_level)
-        if count > MAX_ELEMENTS:
-            raise SandboxError(
-                f"the recipe is too large: it has more than {MAX_ELEMENTS:,} elements"
-            )
-        level = next_level
-        if not level:
-            return
-    raise SandboxError(f"the recipe is nested more than {_MAX_DEPTH} levels deep")
 
 
 def _read(node: DataNode, stories: Stories) -> Recipe:
@@ -305,7 +233,7 @@ def _read(node: DataNode, stories: Stories) -> Recipe:
         variant = variant or scenario.variant
         manual = scenario.manual
         instances = scenario.instances
-    most_lines, most_ms = _limits(fields)
+    most_lines, most_ms = read_limits(fields)
     measured = (name for row_instances in rows_of(scenario).values() for name in row_instances)
     members = tuple(f"n{number}" for number in range(1, node_count + 1))
     names = Names(members, (*instances, *measured), manual=manual, protocol=protocol)
@@ -318,7 +246,7 @@ def _read(node: DataNode, stories: Stories) -> Recipe:
         manual=manual,
         instances=instances,
         settings=_settings(fields, names),
-        commands=_commands(fields, names, scenario),
+        commands=read_commands(fields, names, scenario),
         story=story,
         scenario=scenario,
         implementation=with_sizes(_implementation(fields, variant, protocol), quorums),
@@ -339,28 +267,18 @@ def recipe_of_export(
     Raises:
         ScenarioError: ``sandbox`` is invalid.
     """
-    node = DataNode(scenario.sandbox, ("sandbox",))
-    try:
-        _check_size(node.data)
-    except SandboxError as error:
-        raise node.error(str(error)) from error
-    fields = node.fields("commands", "limits")
-    story = scenario if scenario.steps else None
-    members = tuple(f"n{number}" for number in range(1, node_count + 1))
-    instances = tuple(number_instances(scenario, 1))
-    names = Names(members, instances, manual=scenario.manual, protocol=scenario.protocol)
-    most_lines, most_ms = _limits(fields)
+    sandbox = read_sandbox_field(scenario, node_count)
     return Recipe(
         seed=seed,
         node_count=node_count,
         manual=scenario.manual,
         instances=scenario.instances,
         settings=scenario.settings,
-        commands=_commands(fields, names, story),
-        scenario=story,
+        commands=sandbox.commands,
+        scenario=scenario if scenario.steps else None,
         implementation=with_sizes(implementation, scenario.quorums),
-        most_lines=most_lines,
-        most_ms=most_ms,
+        most_lines=sandbox.most_lines,
+        most_ms=sandbox.most_ms,
         protocol=scenario.protocol,
         release=scenario.release,
         title=scenario.title,
@@ -411,133 +329,3 @@ def _implementation(fields: Fields, variant: str | None, protocol: ProtocolName)
         return implementation_named(variant, protocol)
     except UnknownVariant as error:
         raise fields["variant"].error(str(error)) from error
-
-
-def _limits(fields: Fields) -> tuple[int, int]:
-    if fields.data.get("limits") is None:
-        return DEFAULT_LINES, DEFAULT_MS
-    limits = fields["limits"].fields("lines", "ms")
-    return (
-        limits.integer("lines", DEFAULT_LINES, 1, MAX_EVENTS),
-        limits.integer("ms", DEFAULT_MS, 1, MAX_MS),
-    )
-
-
-def _commands(fields: Fields, names: Names, scenario: Scenario | None) -> tuple[RecipeCommand, ...]:
-    if "commands" not in fields:
-        return ()
-    entries = list(fields["commands"].items())
-    if len(entries) > MAX_COMMANDS:
-        raise fields["commands"].error(
-            f"a recipe may have at most {MAX_COMMANDS} commands, not {len(entries)}"
-        )
-    commands: list[RecipeCommand] = []
-    steps = () if scenario is None else scenario.steps
-    actions = (step.action for step in steps)
-    operations = {action.name for action in actions if isinstance(action, BackgroundAction)}
-    for entry in entries:
-        ends_story = scenario is not None and not commands
-        parts = entry.fields("after", "do", "say")
-        command = _command(parts, names, ends_story=ends_story)
-        if command.takes_over or command.hands_back:
-            names = replace(names, manual=command.takes_over)
-        if commands and command.after < commands[-1].after:
-            raise entry.error(
-                f"its `after` is {command.after}, but the previous command's is "
-                f"{commands[-1].after}: list the commands in order"
-            )
-        named_steps = tuple(
-            _with_unique_name(step, data, operations) for step, data in command.steps
-        )
-        commands.append(replace(command, steps=named_steps, say=_text_or_none(parts, "say") or ""))
-    return tuple(commands)
-
-
-def _with_unique_name(
-    step: Step, data: Mapping[str, Any], operations: set[str]
-) -> tuple[Step, Mapping[str, Any]]:
-    """Give a client request a unique name, so that the web UI need not choose one."""
-    action = step.action
-    if not isinstance(action, BackgroundAction):
-        return step, data
-    name = action.name
-    count = 1
-    while name and name in operations:
-        count += 1
-        name = f"{action.name}-{count}"
-    operations.add(name)
-    # The web UI does not wait for the reply, which appears as a later event.
-    written = in_background(action, data, **({"name": name} if name else {}))
-    return replace(step, action=replace(action, name=name, background=True)), written
-
-
-def _command(fields: Fields, names: Names, *, ends_story: bool) -> RecipeCommand:
-    after = fields["after"].integer(0, MAX_EVENTS)
-    node = fields["do"]
-    data = node.data
-    if not isinstance(data, Mapping):
-        raise node.error("a command must be one scenario step")
-    if not data and "say" in fields:
-        return RecipeCommand(after)
-    if len(data) == 1:
-        verb = next(iter(data))
-        if verb == BY_HAND:
-            return _takes_over(node, after, names, ends_story=ends_story)
-        if verb == AUTOMATIC.name:
-            return _hands_back(node, after, names)
-        if verb in MESSAGE_VERBS:
-            return RecipeCommand(after, on_message=_on_message(node, verb, names))
-        if verb in verbs.VERBS and verbs.VERBS[verb].stands_for:
-            expansion = [{step_data: data[verb]} for step_data in verbs.VERBS[verb].stands_for]
-            return RecipeCommand(
-                after,
-                tuple((_step(step_data, node.path, names), step_data) for step_data in expansion),
-            )
-    protocol_verbs = verbs_of(names.protocol)
-    for verb in data:
-        if verb in protocol_verbs and protocol_verbs[verb].role is Role.WAITS:
-            raise node.error(f"a recipe cannot use {verb}, because that step waits")
-        if verb in protocol_verbs and Place.RECIPE not in protocol_verbs[verb].places:
-            raise node.error(f"a recipe cannot use {verb}")
-    step = _step(data, node.path, names)
-    if isinstance(step.action, Workload) and step.action.operation_count > _MAX_OPERATIONS:
-        raise node.error(
-            f"a workload in a recipe may have at most {_MAX_OPERATIONS:,} operations, "
-            f"not {step.action.operation_count:,}"
-        )
-    return RecipeCommand(after, ((step, data),))
-
-
-def _step(data: Mapping[str, Any], path: Path, names: Names) -> Step:
-    try:
-        step = read_step(data, names)
-    except ScenarioError as error:
-        within = () if error.path == ("the step",) else error.path
-        raise ScenarioError((*path, *within), error.reason) from error
-    if targets_leader(step.action):
-        raise ScenarioError(path, "a recipe cannot use leader, which may wait; name the node")
-    return step
-
-
-def _takes_over(node: DataNode, after: int, names: Names, *, ends_story: bool) -> RecipeCommand:
-    if node.fields(BY_HAND)[BY_HAND].data is not True:
-        raise node.error(f"write it as `{BY_HAND}: true`")
-    if names.manual and not ends_story:
-        raise node.error("the run already uses manual delivery")
-    return RecipeCommand(after, takes_over=True)
-
-
-def _hands_back(node: DataNode, after: int, names: Names) -> RecipeCommand:
-    if names.protocol != ProtocolName.MULTI:
-        raise node.error("only a Multi-Paxos run can return to automatic delivery")
-    if node.fields(AUTOMATIC.name)[AUTOMATIC.name].data is not True:
-        raise node.error(f"write it as `{AUTOMATIC.name}: true`")
-    if not names.manual:
-        raise node.error("the run already uses automatic delivery")
-    return RecipeCommand(after, hands_back=True)
-
-
-def _on_message(node: DataNode, verb: str, names: Names) -> OnMessage:
-    if names.manual and (names.protocol, verb) != (ProtocolName.MULTI, "drop_message"):
-        raise node.error(f"{verb} is not available with manual delivery; use deliver")
-    return OnMessage(verb, **verbs.VERBS[verb].read(node.fields(verb)[verb], names))

@@ -5,10 +5,7 @@ input from which the simulator reproduces the run. A command may be impossible w
 for example because the node that it needs is down.
 """
 
-from dataclasses import dataclass
-
 from paxos.runner.run import RunRecord
-from paxos.sandbox.play import Play, Refused
 from paxos.sandbox.recipe import recipe_of_export
 from paxos.sandbox.running import played
 from paxos.scenario import Scenario
@@ -16,29 +13,22 @@ from paxos.simulator.implementation import Implementation
 from paxos.simulator.multi.election_choice import non_default_election
 
 
-@dataclass(slots=True, kw_only=True)
-class ReplayRecord(RunRecord):
-    """The record of a replayed scenario, with the run of its recipe."""
-
-    play: Play
-
-
 def replay(
     scenario: Scenario, node_count: int, seed: int, implementation: Implementation
-) -> ReplayRecord:
+) -> RunRecord:
     """Simulate the scenario and return its record. As in the sandbox, skip impossible commands.
 
     Raises:
         ScenarioError: ``sandbox`` is invalid.
     """
     simulation = played(recipe_of_export(scenario, node_count, seed, implementation))
-    record = ReplayRecord(
+    record = RunRecord(
         scenario,
         simulation.run_name,
         simulation.instances,
         simulation.player,
-        play=simulation,
         settings=simulation.settings,
+        skipped_commands=tuple(simulation.refused),
     )
     # The range of each node's log that belongs to this run. `end` fills in the last event.
     record.pieces = {
@@ -53,9 +43,3 @@ def replay(
     record.elapsed_s = simulation.world.now_ns / 1e9
     record.failure = simulation.failure
     return record
-
-
-def skipped_commands(record: RunRecord) -> list[Refused]:
-    """Return the commands of a replayed scenario that were not possible."""
-    assert isinstance(record, ReplayRecord), "the record must come from replay()"
-    return record.play.refused

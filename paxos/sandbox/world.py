@@ -26,7 +26,8 @@ from paxos.protocol import ProposeRequested
 from paxos.runner.backend import MS
 from paxos.runner.errors import NotPossible
 from paxos.runner.outcomes import Exit
-from paxos.sandbox.recipe import OnMessage, Recipe
+from paxos.runner.recipe_commands import OnMessage
+from paxos.sandbox.recipe import Recipe
 from paxos.sandbox.takeover import Entry, RememberingNetwork
 from paxos.simulator.backend import SimulatedBackend
 from paxos.simulator.network import Network

@@ -8,7 +8,7 @@ from importlib.metadata import version
 from typing import Any, Final
 
 from paxos.events import event_id_of
-from paxos.sandbox.recipe import MAX_EVENTS
+from paxos.runner.recipe_commands import MAX_EVENTS
 from tests.released.stored import STEPS_BY_NODE_STATE, Recipe, Scenario, in_full
 from tests.support.core.sandbox_recipes import events_of, fork, played, recipe
 

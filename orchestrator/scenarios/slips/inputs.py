@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from orchestrator.scenarios.slips.slip import listed, quoted
+from paxos.runner.recipe_commands import read_sandbox_field
 from paxos.runner.script import rows_of
 from paxos.scenario import Scenario
 from paxos.scenario import model as do
@@ -33,9 +34,7 @@ class Inputs:
         """Collect the inputs of a scenario."""
         steps = list(scenario.steps)
         if scenario.sandbox is not None:
-            from paxos.sandbox.recipe import recipe_of_export  # noqa: PLC0415 - slow to load
-
-            commands = recipe_of_export(scenario, node_count, seed=0).commands
+            commands = read_sandbox_field(scenario, node_count).commands
             steps += [step for command in commands for step, _ in command.steps]
         actions = tuple(step.action for step in steps)
         proposed: dict[str, list[str]] = {instance: [] for instance in scenario.instances}

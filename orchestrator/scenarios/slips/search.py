@@ -48,8 +48,7 @@ def slips_of_run(scenario: Scenario, record: RunRecord, file: Path | None) -> li
             merge(event for node_log in record.backend.logs().values() for event in node_log)
         )
         warnings = find_slips(scenario, record.backend.members, log)
-        if scenario.sandbox is not None:
-            warnings += _skipped_commands(record)
+        warnings += _skipped_commands(record)
         if file is not None and file.resolve().is_relative_to(FOLDER.resolve()):
             # A note is for a file's author, and the user did not write a bundled scenario.
             warnings = [warning for warning in warnings if not warning.is_note]
@@ -71,14 +70,12 @@ def slips_of_run(scenario: Scenario, record: RunRecord, file: Path | None) -> li
 
 def _skipped_commands(record: RunRecord) -> list[ScenarioWarning]:
     """Report each ``sandbox`` command that was not possible, as can happen with another seed."""
-    from paxos.sandbox.replay import skipped_commands  # noqa: PLC0415 - slow to load
-
     return [
         ScenarioWarning(
             ("sandbox", "commands", skipped.command),
             f"this command was skipped: {skipped.sentence}",
         )
-        for skipped in skipped_commands(record)
+        for skipped in record.skipped_commands
     ]
 
 

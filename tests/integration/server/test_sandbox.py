@@ -15,9 +15,9 @@ from orchestrator.course import sandbox
 from orchestrator.course.assets import pyodide, pyodide_hints
 from orchestrator.course.assets.core_archive import scenario_data
 from orchestrator.web.security import BODY_LIMIT_BYTES
+from paxos.runner.recipe_commands import MAX_COMMANDS, MAX_ELEMENTS, MAX_TEXT_CHARS
 from paxos.sandbox import run
 from paxos.sandbox.api import answer
-from paxos.sandbox.recipe import MAX_COMMANDS, MAX_ELEMENTS, MAX_TEXT_CHARS
 from tests.support.core.sandbox_recipes import ACCEPT, MANY, PEAR, need_pyodide, recipe
 from tests.support.paths import ROOT
 from tests.support.web.python_alone import LONG_SEARCH, Children, hide_pyodide

@@ -12,7 +12,6 @@ from orchestrator.scenarios.catalog import BROKEN
 from orchestrator.scenarios.reading import read_scenario, read_with_data
 from orchestrator.scenarios.slips.search import find_slips
 from orchestrator.utils.paths import LabPaths
-from paxos.sandbox.replay import skipped_commands
 from paxos.scenario import ScenarioError, model, parse
 from paxos.scenario.end_state import check_state
 from tests.support.expected_state import (
@@ -203,5 +202,5 @@ def test_sandbox_runs_a_list_of_senders_and_its_export_takes_expectations():
     commands = [{"after": 0, "do": step} for step in accepted_by(["n1", "n2"])]
     data = {"title": "Export", "nodes": 3, "sandbox": {"commands": commands}, **MANUAL}
     run = run_of(parse("export", data | {"expectations": [APPLE, NOTHING]}))
-    assert not skipped_commands(run)
+    assert not run.skipped_commands
     assert [finding.expectation for finding in unmet(run)] == ["no value is chosen"]

@@ -8,10 +8,11 @@ import pytest
 from orchestrator.course.assets.core_archive import scenario_data
 from paxos.checker import merge
 from paxos.events import encode
+from paxos.runner.recipe_commands import MAX_COMMANDS
 from paxos.sandbox import SandboxError, check_jsonl, run
 from paxos.sandbox.api import answer
-from paxos.sandbox.recipe import MAX_COMMANDS, read_recipe
-from paxos.sandbox.replay import replay
+from paxos.sandbox.recipe import read_recipe, recipe_of_export
+from paxos.sandbox.running import played as played_recipe
 from paxos.sandbox.world import Full, SandboxWorld
 from paxos.scenario import parse
 from paxos.simulator.player import play
@@ -483,7 +484,7 @@ class TestExport:
         scenario = parse("exported", result["scenario"])
         arguments = scenario, made["nodes"], made["seed"], implementation_of(scenario.variant)
         if result["paused"] or (result["held"] and not scenario.manual):
-            again = replay(*arguments).play
+            again = played_recipe(recipe_of_export(*arguments))
         else:
             assert result["scenario_why"] == ""
             again = play(*arguments)

@@ -11,7 +11,7 @@ from orchestrator.utils.paths import PROJECT
 from paxos import sandbox
 from paxos.checker import merge
 from paxos.events import encode
-from paxos.sandbox.recipe import MAX_EVENTS
+from paxos.runner.recipe_commands import MAX_EVENTS
 from paxos.scenario import ScenarioError, parse
 from paxos.simulator.old_elections import EARLIER_ELECTIONS
 from paxos.simulator.player import play

@@ -14,7 +14,7 @@ from paxos.checker.run_description import Run
 from paxos.events.election import OtherElection
 from paxos.events.subject import BUILT_IN, subject_sentence
 from paxos.multi_protocol.election import Elector
-from paxos.sandbox.recipe import MAX_EVENTS
+from paxos.runner.recipe_commands import MAX_EVENTS
 from paxos.scenario import parse
 from paxos.simulator.multi import election_choice
 from paxos.simulator.player import play

@@ -5,7 +5,8 @@ import json
 import pytest
 
 from paxos import sandbox
-from paxos.sandbox.replay import replay
+from paxos.sandbox.recipe import recipe_of_export
+from paxos.sandbox.running import played as played_recipe
 from paxos.scenario import ScenarioError, parse
 from paxos.scenario.reading import Names
 from paxos.scenario.steps import read_step, write_step
@@ -116,7 +117,11 @@ def test_fork_at_any_event_of_a_staged_scenario_can_be_exported():
     for position in range(5, sandbox.run(recipe, stories)["line_count"]):
         result = sandbox.run(sandbox.fork(recipe, position, {"kill": "n3"}, stories), stories)
         export = parse("export", result["scenario"])
-        exported = replay(export, 3, 1, CORRECT).play if export.sandbox else play(export, 3, 1)
+        exported = (
+            played_recipe(recipe_of_export(export, 3, 1, CORRECT))
+            if export.sandbox
+            else play(export, 3, 1)
+        )
         assert prepares(exported.events) == prepares(map(json.loads, result["lines"].splitlines()))
 
 
