@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Final
 
 import click
 
+from orchestrator.cli import other_parts
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.option_hints import option
 from paxos.protocols import ProtocolName
@@ -46,10 +47,9 @@ def read_classes(
             f"{option('classes')} and {option('variant')} both replace the roles; "
             "leave out one of the two"
         )
-    from orchestrator.harness.classes import load_classes  # noqa: PLC0415 - fast --help
-    from orchestrator.utils.classes_file import read_snapshot  # noqa: PLC0415
+    from orchestrator.utils.classes_file import read_snapshot  # noqa: PLC0415 - fast --help
 
     # A shell does not always expand the tilde in CLASSES=~/my_paxos.py.
     classes = read_snapshot(Path(os.path.expanduser(path)))  # noqa: PTH111 - this never raises
-    load_classes(classes)
+    other_parts.check_classes(classes)
     return classes

@@ -5,7 +5,8 @@ In reading order:
 ``session``         runs a series of scenarios, and saves and checks each run.
 ``cluster_choice``  has the rules that choose a scenario's world and cluster sizes.
 ``planned_run``     pairs a scenario with the ``ClusterSpec`` that it needs.
-``runner``          runs one scenario on real nodes. ``simulation`` does so in the simulator.
+``runner``          runs one scenario on real nodes.
+``simulator``       declares the functions that a command passes in to use the simulator.
 ``recording``       marks where a run begins and ends in each node's log.
 ``real_backend``    carries out a step on a cluster of :mod:`orchestrator.backends`.
 ``network_faults``  cuts links, and sets the nodes' message filters.

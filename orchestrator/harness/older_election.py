@@ -3,24 +3,25 @@
 from dataclasses import replace
 
 from orchestrator.backends.membership import Membership
-from orchestrator.harness.dry_run import rehearse
+from orchestrator.harness.simulator import DryRun
 from paxos.runner.errors import NotPossible
 from paxos.scenario import Scenario
-from paxos.simulator.multi.election_choice import leaves_election_open
+from paxos.scenario.multi.election import leaves_election_open, never_has_pre_vote
 from paxos.worlds import WorldName
 
 
-def older_election_advice(scenario: Scenario, members: tuple[str, ...], seed: int) -> str:
+def older_election_advice(
+    scenario: Scenario, members: tuple[str, ...], seed: int, dry_run: DryRun
+) -> str:
     """Name the line with which a failing scenario passes in the simulator, or return ``""``."""
-    # Variants and manual delivery never have a pre-vote.
-    if not leaves_election_open(scenario) or scenario.variant or scenario.manual:
+    if not leaves_election_open(scenario) or never_has_pre_vote(scenario):
         return ""
     cluster = Membership(WorldName.SIM, members)
     try:
-        if rehearse(replace(scenario, pre_vote=False), cluster, seed):
+        if dry_run(replace(scenario, pre_vote=False), cluster, seed):
             return ""
         # Real nodes may have failed for a reason that has nothing to do with the election.
-        if not rehearse(scenario, cluster, seed):
+        if not dry_run(scenario, cluster, seed):
             return ""
     except NotPossible:
         return ""

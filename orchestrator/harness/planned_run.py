@@ -7,6 +7,7 @@ from orchestrator.utils.classes_file import ClassesFile
 from paxos.protocols import ProtocolName
 from paxos.scenario import Scenario
 from paxos.scenario.model import DiskFault
+from paxos.scenario.multi.election import allows_pre_vote
 from paxos.worlds import WorldName
 
 
@@ -34,7 +35,7 @@ def plan_run(
         disks=DiskUse.TEMPORARY,
         manual=scenario.manual,
         quorums=scenario.quorums,
-        pre_vote=not is_multi or _allows_pre_vote(scenario),
+        pre_vote=not is_multi or allows_pre_vote(scenario),
         disk_faults=disk_faults,
         run_name=scenario.name if disk_faults or is_multi else "",
     )
@@ -53,9 +54,3 @@ def needs_own_cluster(scenario: Scenario) -> bool:
 def has_disk_faults(scenario: Scenario) -> bool:
     """Return whether a step of the scenario injects a disk fault."""
     return any(isinstance(step.action, DiskFault) for step in scenario.steps)
-
-
-def _allows_pre_vote(scenario: Scenario) -> bool:
-    from paxos.simulator.multi.election_choice import allows_pre_vote  # noqa: PLC0415 - slow
-
-    return allows_pre_vote(scenario)

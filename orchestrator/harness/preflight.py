@@ -11,6 +11,7 @@ from dataclasses import replace
 from typing import Final
 
 from orchestrator.backends.membership import Membership
+from orchestrator.harness.simulator import DryRun
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.option_hints import option
 from paxos.scenario import model as do
@@ -48,8 +49,10 @@ class NodesUnavailable(LabError):
         super().__init__(f"{self.lack} Nothing was run. {self.way_out}")
 
 
-def cast(scenario: do.Scenario, membership: Membership) -> do.Scenario:
+def cast(scenario: do.Scenario, membership: Membership, dry_run: DryRun | None) -> do.Scenario:
     """Return the scenario with "all" narrowed to the available nodes.
+
+    Without ``dry_run``, a scenario is refused only if a step acts on an unavailable node.
 
     Raises:
         NodesUnavailable: the available nodes are not enough to run the scenario.
@@ -59,12 +62,12 @@ def cast(scenario: do.Scenario, membership: Membership) -> do.Scenario:
     commanded_nodes = {node for step in scenario.steps for node in commanded(step.action)}
     if needed := [node for node in membership.out if node in commanded_nodes]:
         raise NodesUnavailable(scenario, membership, needed)
-    if _fails_for_missing_nodes(scenario, membership):
+    if dry_run and _fails_for_missing_nodes(scenario, membership, dry_run):
         lacking = [node for node in membership.members if node not in membership.voters]
         indispensable = [
             node
             for node in lacking
-            if _fails_for_missing_nodes(scenario, _lacking_only(node, membership))
+            if _fails_for_missing_nodes(scenario, _lacking_only(node, membership), dry_run)
         ]
         raise NodesUnavailable(scenario, membership, indispensable or lacking)
     return _narrowed(scenario, membership)
@@ -90,14 +93,14 @@ def commanded(action: do.Action) -> tuple[str, ...]:
             return ()
 
 
-def _fails_for_missing_nodes(scenario: do.Scenario, membership: Membership) -> bool:
+def _fails_for_missing_nodes(
+    scenario: do.Scenario, membership: Membership, dry_run: DryRun
+) -> bool:
     """Return whether a step or expectation fails that would pass with all nodes available."""
-    from orchestrator.harness.dry_run import rehearse  # noqa: PLC0415 - slow to load, seldom needed
-
     all_available = Membership(membership.world, membership.members)
     for seed in _SEEDS:
-        failed = rehearse(_narrowed(scenario, membership), membership, seed)
-        if failed and failed - rehearse(scenario, all_available, seed):
+        failed = dry_run(_narrowed(scenario, membership), membership, seed)
+        if failed and failed - dry_run(scenario, all_available, seed):
             return True
     return False
 

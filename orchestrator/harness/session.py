@@ -21,6 +21,7 @@ from orchestrator.harness.cluster_cache import ClusterCache
 from orchestrator.harness.planned_run import PlannedRun
 from orchestrator.harness.preflight import ONLY_VIRTUAL, NodesUnavailable, cast, is_virtual
 from orchestrator.harness.runner import RunAborted, Runner
+from orchestrator.harness.simulator import DryRun, Simulate
 from orchestrator.results.announcements import announcing
 from orchestrator.results.stopped import StoppedResult
 from orchestrator.results.writer import Place, Result, collect, new_run_name
@@ -32,7 +33,7 @@ from orchestrator.utils.signals import UNDONE, braked
 from paxos.events import Event
 from paxos.runner.errors import is_timeout
 from paxos.runner.run import RunRecord
-from paxos.scenario import Scenario
+from paxos.scenario import Finding, Scenario
 from paxos.worlds import WorldName
 
 if TYPE_CHECKING:
@@ -69,7 +70,9 @@ class Session:
         step: wait for Enter after each step that has ``look``.
         classes: the user's role classes, which every node runs.
         state_hints: returns the options with which ``state`` reads a run's disks, if it can.
-        save: checks a finished run and writes its directory, in place of ``collect``.
+        simulate: runs a scenario in the simulator. Only the world ``sim`` needs it.
+        dry_run: finds out whether a scenario can run while a real node is unavailable.
+        amend: corrects the results of a finished run's expectations, before the run is saved.
     """
 
     paths: LabPaths
@@ -85,7 +88,9 @@ class Session:
     step: bool = False
     classes: ClassesFile | None = None
     state_hints: Callable[[ClusterSpec], ClusterHints | None] = default_state_hints
-    save: Callable[[Place, RunRecord], Result] | None = None
+    simulate: Simulate | None = None
+    dry_run: DryRun | None = None
+    amend: Callable[[RunRecord, list[Finding]], list[Finding]] | None = None
 
     def __post_init__(self) -> None:
         self.name_width = 0
@@ -95,7 +100,6 @@ class Session:
         self._planned_count = 1
         self._is_interrupted = False
         self._not_run: list[str] = []
-        self._save = self.save or partial(collect, self.paths, classes=self.classes)
         self._clusters = ClusterCache()
         self._reporter = reporter_class(self)(self)
 
@@ -198,7 +202,7 @@ class Session:
         if any(is_virtual(step.action) for step in scenario.steps):
             raise LabError(ONLY_VIRTUAL)
         cluster, clients = self._open(spec)
-        scenario = cast(scenario, cluster.membership)
+        scenario = cast(scenario, cluster.membership, self.dry_run)
         reporter = self._reporter
         with (
             braked() as brake,
@@ -245,6 +249,11 @@ class Session:
             self.state_places.append(cluster.state_place + advice)
         return result, record
 
+    def _save(self, place: Place, record: RunRecord) -> Result:
+        """Check a finished run, and write its directory."""
+        amend = partial(self.amend, record) if self.amend else list
+        return collect(self.paths, place, record, classes=self.classes, amend=amend)
+
     def _has_stops(self, scenario: Scenario) -> bool:
         return self.step and any(step.look for step in scenario.steps)
 
@@ -260,12 +269,9 @@ class Session:
             self._clusters.close()
 
     def _play_sim(self, scenario: Scenario, node_count: int, run: str) -> tuple[Result, RunRecord]:
-        from orchestrator.harness.simulation import play_sim  # noqa: PLC0415 - loaded only if used
-
+        assert self.simulate, "a session needs `simulate` to run a scenario in the simulator"
         on_stop = self._stop_sim if self.step else None
-        place, record = play_sim(
-            scenario, node_count, self.seed, run, on_stop=on_stop, classes=self.classes
-        )
+        place, record = self.simulate(scenario, node_count, self.seed, run, on_stop=on_stop)
         if (release := record.scenario.release) != scenario.release and scenario.sandbox is None:
             self._reporter.warn(
                 f"{scenario.name} runs with the election of release {release}, because it waits "

@@ -14,6 +14,10 @@ from paxos.text import EncodingError
 from paxos.user_classes.source import FILE_LIMIT_BYTES, decoded, rename_advice
 
 
+class ClassesError(LabError):
+    """An error in the user's code."""
+
+
 @dataclass(frozen=True, slots=True)
 class ClassesFile:
     """The name, hash and text of the file.

@@ -26,7 +26,6 @@ from orchestrator.console.rule_words import (
 )
 from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
-from orchestrator.harness.variants import implementation_of
 from orchestrator.scenarios.writing import write_scenario
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
@@ -44,8 +43,10 @@ from orchestrator.verification.explore_output import (
     shown_verdicts,
     with_progress,
 )
+from orchestrator.verification.implementations import implementation_of
 from orchestrator.verification.limits import STATE_LIMIT as LIMIT
 from orchestrator.verification.parallel.base import go_on
+from orchestrator.verification.simulation import play_sim
 from paxos import explorer
 from paxos.events.rules import rule_label
 from paxos.events.subject import BUILT_IN, SPECIFICATION, subject_of, subject_sentence
@@ -356,7 +357,14 @@ def _play_counterexample(
         for number, move in enumerate(moves, start=1):
             paragraph(console, f"{number:3} {move}")
         return report | {"not_played": str(error), "moves": moves}
-    session = Session(LabPaths.from_environment(), 2, silent=search.as_json, in_full=True, seed=1)
+    session = Session(
+        LabPaths.from_environment(),
+        2,
+        silent=search.as_json,
+        in_full=True,
+        seed=1,
+        simulate=play_sim,
+    )
     with interruptible(), contextlib.closing(session):
         session.run_and_print(plan_run(replay_scenario, WorldName.SIM, explored.model.nodes))
     result = session.results[-1]

@@ -17,11 +17,11 @@ from rich.console import Console
 from orchestrator.console.console import make_console
 from orchestrator.console.layout import paragraph, whole
 from orchestrator.console.rule_words import pages_sentence, violation_sentence
-from orchestrator.harness.variants import MOST_SEED, new_seed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.option_hints import option
 from orchestrator.utils.paths import LabPaths
+from orchestrator.utils.seeds import MOST_SEED, new_seed
 from orchestrator.verification.fuzz_batches import FuzzOrder, FuzzResult, fuzz
 from orchestrator.verification.fuzz_output import GUIDE, progress_bar, repeat_command, result_json
 from paxos.checker.multi.summary import counted
@@ -136,7 +136,7 @@ def _print_no_failure[Outcome](
         runs = counted(tally.seed_count, "random run")
         text = f"Safety held in {runs}, one for each seed. {fuzzer.what_held()}"
         paragraph(console, text, "bold green")
-    paragraph(console, subject_sentence(subject_of(order.variant, order.classes)))
+    paragraph(console, subject_sentence(subject_of(order.variant, order.classes_file)))
     console.print()
     _print_speed(console, result)
     fuzzer.print_tally(console, tally)
@@ -149,7 +149,7 @@ def _print_failure(
     console: Console, order: FuzzOrder, failure: SavedFailure, result: FuzzResult
 ) -> None:
     found = failure.found
-    paragraph(console, subject_sentence(subject_of(order.variant, order.classes)))
+    paragraph(console, subject_sentence(subject_of(order.variant, order.classes_file)))
     console.print()
     paragraph(
         console,

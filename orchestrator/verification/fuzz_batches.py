@@ -11,13 +11,11 @@ from dataclasses import dataclass, field
 from functools import cache, partial
 from typing import Final
 
-from orchestrator.harness.classes import ClassesError, running_parts
-from orchestrator.harness.classes_diagnosis import may_be_slow
-from orchestrator.harness.variants import implementation_of
-from orchestrator.utils.classes_file import ClassesFile
+from orchestrator.utils.classes_file import ClassesError, ClassesFile
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.option_hints import option
 from orchestrator.verification import parallel
+from orchestrator.verification.implementations import UserClasses, implementation_of, running_parts
 from orchestrator.verification.parallel.base import go_on
 from paxos.protocols import ProtocolName
 from paxos.simulator.fuzz import SOMETIMES, SOMETIMES_RECOVERED, find
@@ -88,7 +86,12 @@ class FuzzOrder:
     reconfigures: bool = field(default=False, kw_only=True)
     has_short_epochs: bool = field(default=False, kw_only=True)
     quorums: tuple[int, int] | None = field(default=None, kw_only=True)
-    classes: ClassesFile | None = field(default=None, kw_only=True)
+    classes: UserClasses | None = field(default=None, kw_only=True)
+
+    @property
+    def classes_file(self) -> ClassesFile | None:
+        """The file of the user's role classes, if they are to run."""
+        return None if self.classes is None else self.classes.file
 
 
 def fuzz(order: FuzzOrder, progress: Callable[[FuzzResult], None]) -> FuzzResult:
@@ -167,7 +170,7 @@ def _run_single_block(order: FuzzOrder, seeds: range) -> tuple[Tally, int | None
             while outcome := find(
                 remaining_seeds, with_quorums, node_counts, tally, recovers=order.recovers
             ):
-                if not (outcome.rule == LIVENESS and order.classes and may_be_slow(order.classes)):
+                if not (outcome.rule == LIVENESS and order.classes and order.classes.may_be_slow()):
                     break
                 tally.unknown_count += 1
     except ClassesError as error:

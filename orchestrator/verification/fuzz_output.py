@@ -64,7 +64,7 @@ def repeat_command(order: FuzzOrder, seed_count: int) -> str:
         "protocol": None if order.protocol == ProtocolName.SINGLE else order.protocol,
         "nodes": next(iter(order.node_counts), None),
         "variant": order.variant,
-        "classes": order.classes and order.classes.path,
+        "classes": order.classes_file and order.classes_file.path,
         "quorums": ",".join(map(str, order.quorums)) if order.quorums else None,
     }
     multi_flags = order.replaces, order.reconfigures, order.has_short_epochs

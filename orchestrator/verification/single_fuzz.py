@@ -2,13 +2,12 @@
 
 import json
 from dataclasses import dataclass, replace
+from functools import partial
 from typing import Any, Final
 
 from rich.console import Console
 
 from orchestrator.console.layout import paragraph
-from orchestrator.harness.classes import running_parts
-from orchestrator.harness.classes_diagnosis import requests_without_nack
 from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
 from orchestrator.scenarios.writing import write_scenario
@@ -17,6 +16,8 @@ from orchestrator.utils.repeat_hints import command_to_repeat
 from orchestrator.verification.fuzz import SavedFailure, run_fuzz
 from orchestrator.verification.fuzz_batches import FuzzOrder
 from orchestrator.verification.fuzz_output import shrinking
+from orchestrator.verification.implementations import running_parts
+from orchestrator.verification.simulation import play_sim
 from paxos.checker import Verdict
 from paxos.events.rules import rule_label
 from paxos.scenario import parse
@@ -69,7 +70,7 @@ class _SingleFuzzer:
 
     def print_heading(self, console: Console, seeds: str) -> None:
         paragraph(console, f"Seeds {seeds}.")
-        if classes := self.order.classes:
+        if classes := self.order.classes_file:
             paragraph(console, classes.sentence)
             if "print(" in classes.text:
                 paragraph(console, "What they print is shown only for a run that fails.")
@@ -90,7 +91,7 @@ class _SingleFuzzer:
         return [violation.rule for violation in failure.verdict.violations]
 
     def shrink_and_save(self, console: Console, failure: Outcome) -> SavedFailure:
-        classes = self.order.classes
+        classes = self.order.classes_file
         is_stalled = classes is not None and failure.rule == LIVENESS
         run_limit = _STALLED_SHRINK_EVENT_COUNT // len(failure.events) if is_stalled else RUN_LIMIT
         with shrinking(console) as progress:
@@ -98,7 +99,10 @@ class _SingleFuzzer:
         minimal = shrunk.outcome
         name = f"fuzz-{self.implementation.name or 'default'}-seed-{minimal.plan.seed}"
         data = as_scenario(minimal, self.implementation)
-        session = Session(self.paths, 0, silent=True, seed=minimal.plan.seed, classes=classes)
+        simulate = partial(play_sim, classes=self.order.classes)
+        session = Session(
+            self.paths, 0, silent=True, seed=minimal.plan.seed, classes=classes, simulate=simulate
+        )
         result = session.run_and_print(
             plan_run(parse(name, data), WorldName.SIM, minimal.plan.node_count)
         )
@@ -155,9 +159,9 @@ class _SingleFuzzer:
             paragraph(console, f"Not seen in any seed: {unseen}. {advice}.", "yellow")
         if tally.unknown_count:
             paragraph(console, f"Not completely checked: {tally.unknown_count} seeds.", "yellow")
-            if order.classes is not None and requests_without_nack(order.classes):
+            if order.classes is not None and order.classes.omits_nacks():
                 text = (
-                    f"{order.classes.name} rejects some requests without a Nack. Paxos allows that, "
+                    f"{order.classes.file.name} rejects some requests without a Nack. Paxos allows that, "
                     f"but the limit of {LIVENESS_S} s assumes Nacks, so slower seeds are counted here."
                 )
                 paragraph(console, text, "yellow")

@@ -11,7 +11,6 @@ from rich.text import Text
 from orchestrator.console.console import make_console
 from orchestrator.console.layout import paragraph
 from orchestrator.console.spinner import showing_progress
-from orchestrator.harness.variants import implementation_of
 from orchestrator.results.truncated import as_truncated, is_truncated
 from orchestrator.results.whole_run import whole_run_of, worst_verdict
 from orchestrator.scenarios.writing import write_scenario
@@ -19,6 +18,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.permissions import read_problem
+from orchestrator.verification.implementations import implementation_of
 from paxos.checker import (
     OK,
     UNKNOWN,

@@ -10,7 +10,7 @@ from paxos.sandbox.recipe import recipe_of_export
 from paxos.sandbox.running import played
 from paxos.scenario import Scenario
 from paxos.simulator.implementation import Implementation
-from paxos.simulator.multi.election_choice import non_default_election
+from paxos.simulator.multi.election_choice import simulated_election
 
 
 def replay(
@@ -39,7 +39,7 @@ def replay(
         {node.name: node.seq if node.up else None for node in simulation.world.nodes.values()}
     )
     # A Multi-Paxos scenario may select the leader election of an earlier release, or no pre-vote.
-    record.election = non_default_election(scenario, is_simulated=True)
+    record.election = simulated_election(scenario)
     record.elapsed_s = simulation.world.now_ns / 1e9
     record.failure = simulation.failure
     return record

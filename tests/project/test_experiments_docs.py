@@ -7,9 +7,9 @@ import pytest
 from click.testing import CliRunner
 
 from orchestrator.cli.main import app
-from orchestrator.harness.variants import implementation_of
 from orchestrator.scenarios.catalog import BROKEN, FOLDER, broken_names, scenario_names
 from orchestrator.scenarios.reading import read_scenario
+from orchestrator.verification.implementations import implementation_of
 from paxos.checker import check_lines
 from paxos.simulator.player import play
 from paxos.variants import VARIANTS

@@ -14,13 +14,14 @@ from typing import Any, Final
 
 from orchestrator.course.assets.core_archive import scenario_data
 from orchestrator.course.assets.stories import SEED, _count, _names, _varied
-from orchestrator.harness.simulation import play_sim
-from orchestrator.harness.variants import implementation_of
 from orchestrator.results.writer import collect
 from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.paths import LabPaths
+from orchestrator.verification.implementations import implementation_of
+from orchestrator.verification.simulation import play_sim
 from paxos.events import Event
 from paxos.sandbox import run_to_bytes
+from paxos.sandbox.replay import replay
 from paxos.scenario import parse
 from paxos.simulator.fuzz import _Run
 from paxos.simulator.implementation import CORRECT
@@ -181,7 +182,7 @@ def play_recipe(recipe: Mapping[str, Any]) -> tuple[list[Event], dict[str, Any]]
 def play_scenario(path: Path, seed: int, home: Path) -> tuple[list[Event], dict[str, Any]]:
     """Simulate a scenario file, and return its events, verdict and expectation results."""
     scenario = read_scenario(path)
-    place, played = play_sim(scenario, scenario.node_counts[0], seed, path.stem)
+    place, played = play_sim(scenario, scenario.node_counts[0], seed, path.stem, replay=replay)
     result = collect(LabPaths(home), place, played)
     data = result.verdict.as_json()
     met = [one["met"] for one in data["expectations"]]

@@ -6,6 +6,7 @@ from typing import Final
 
 from orchestrator.admin.live_session import borrowed, print_paragraphs
 from orchestrator.admin.spec_wording import describe_cluster
+from orchestrator.cli import other_parts
 from orchestrator.cli.commands.scenario_cluster import current_with_other_code
 from orchestrator.console.report import show_caught, show_next, show_places
 from orchestrator.console.reporters import BRIEF
@@ -44,7 +45,9 @@ def run_demo(names: Sequence[str], node_count: int, detail: int) -> int:
     scenarios = [read_scenario(find_scenario(name)) for name in names]
     is_multi = any(scenario.protocol == ProtocolName.MULTI for scenario in scenarios)
     runs = _plan_demo(scenarios, node_count, is_multi=is_multi)
-    session = Session(LabPaths.from_environment(), detail, is_demo=True)
+    session = Session(
+        LabPaths.from_environment(), detail, is_demo=True, dry_run=other_parts.dry_run
+    )
     _show_introduction(session, node_count, is_multi=is_multi)
     borrowed_cluster = borrowed(session.paths, [(WorldName.LOCAL, node_count)])
     with interruptible(), borrowed_cluster, contextlib.closing(session):

@@ -9,6 +9,7 @@ import sys
 
 import click
 
+from orchestrator.cli import other_parts
 from orchestrator.cli.classes_option import CLASSES, read_classes
 from orchestrator.cli.options import ALL_WORLDS, JSON, PROTOCOLS, QUORUMS, SCHEDULER, jobs_option
 from orchestrator.utils.errors import LabError
@@ -134,7 +135,7 @@ def fuzz_command(
             if seeds
             else "leave out one of the two",
         )
-        from orchestrator.harness.variants import new_seed  # noqa: PLC0415
+        from orchestrator.utils.seeds import new_seed  # noqa: PLC0415
         from orchestrator.verification.real_fuzz import command, options  # noqa: PLC0415
 
         if rate is not None and math.isnan(rate):
@@ -183,7 +184,7 @@ def fuzz_command(
         reconfigures=reconfigure,
         has_short_epochs=short_epochs,
         quorums=quorums,
-        classes=snapshot,
+        classes=other_parts.simulated_classes(snapshot) if snapshot else None,
     )
     if protocol == ProtocolName.MULTI:
         from orchestrator.verification.multi.fuzz import run_multi_fuzz  # noqa: PLC0415

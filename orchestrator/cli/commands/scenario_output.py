@@ -8,9 +8,6 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any, Final
 
-from orchestrator.console.layout import paragraph
-from orchestrator.harness.classes_preflight import advice, pass_caveat
-from orchestrator.harness.session import Session
 from orchestrator.results.stopped import StoppedResult
 from orchestrator.results.writer import Result
 from orchestrator.scenarios.multi_catalog import multi_paths
@@ -22,15 +19,6 @@ from paxos.protocols import ProtocolName
 from paxos.worlds import WorldName
 
 _FILE_SUFFIXES: Final = (".yaml", ".yml")
-
-
-def show_classes_advice(session: Session, classes: ClassesFile) -> None:
-    """Tell the author of the classes what to do after a failure, or how little a pass proves."""
-    failed = [result for result in session.results if result.exit_code]
-    if not failed:
-        paragraph(session.console, pass_caveat(classes))
-    elif text := advice(classes, failed[0]):
-        paragraph(session.console, text, "yellow")
 
 
 def print_results_json(

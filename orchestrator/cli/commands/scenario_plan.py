@@ -1,16 +1,16 @@
 """The plan of a command's runs: which scenarios run, in which world, and on how many nodes."""
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 
+from orchestrator.cli import other_parts
 from orchestrator.cli.commands.scenario_cluster import Placement
 from orchestrator.cli.commands.scenario_cluster_wording import skipped_sentence
-from orchestrator.harness.classes_preflight import for_classes
 from orchestrator.harness.planned_run import PlannedRun
 from orchestrator.harness.session import counts_for
-from orchestrator.harness.variants import implementation_of, new_seed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.option_hints import option
+from orchestrator.utils.seeds import new_seed
 from paxos.events.rules import OWN_CLASSES
 from paxos.quorums import NOT_WITH_VARIANT
 from paxos.runner.script import is_recorded_wait
@@ -62,19 +62,24 @@ def choose_world_and_seed(
 
 
 def plan_runs(
-    scenarios: Sequence[Scenario], placement: Placement, world: WorldName | None, seed: int | None
+    scenarios: Sequence[Scenario],
+    placement: Placement,
+    world: WorldName | None,
+    adapt: Callable[[Scenario, int], Scenario] | None,
 ) -> Plan:
     """Choose the world and sizes of each scenario, and skip the scenarios that cannot run.
+
+    Args:
+        adapt: adapts a scenario, for a number of nodes, to the user's classes, if there are any.
 
     Raises:
         LabError: none of them can run, or one needs a user's classes that were not given.
     """
     plan = Plan()
-    classes = placement.classes
     errors = []
     skipped_for_size = []
     for scenario in scenarios:
-        if scenario.variant == OWN_CLASSES and classes is None:
+        if scenario.variant == OWN_CLASSES and placement.classes is None:
             raise LabError(
                 f"{scenario.name} was saved from a run of a user's own classes; "
                 f"give their file with {option('classes', 'FILE')}"
@@ -89,8 +94,8 @@ def plan_runs(
         try:
             for node_count in node_counts:
                 adapted = scenario
-                if classes and scenario.sandbox is None:
-                    adapted = for_classes(scenario, classes, node_count, seed)
+                if adapt and scenario.sandbox is None:
+                    adapted = adapt(scenario, node_count)
                 plan.runs.append(placement.plan(adapted, choice.world, node_count))
         except LabError as error:
             errors.append(error)
@@ -120,7 +125,7 @@ def with_variant(scenario: Scenario, variant: str) -> Scenario:
     # ``breaks`` marks a violation as expected. If the scenario names no rule, any rule will do.
     changed = replace(scenario, variant=variant, breaks=scenario.breaks or "a rule")
     # Look the variant up now, so that a wrong name fails before any node starts.
-    implementation_of(variant, protocol=scenario.protocol)
+    other_parts.check_variant(variant, scenario.protocol)
     if scenario.quorums:
         raise LabError(f"{scenario.name} has quorum sizes, but {NOT_WITH_VARIANT}")
     return changed

@@ -12,6 +12,7 @@ from orchestrator.admin.spec_wording import describe_cluster
 from orchestrator.backends.docker.inventory import throwaway_containers
 from orchestrator.backends.spec import ClusterSpec, DiskUse, code_of
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT, ComposeSettings
+from orchestrator.cli import other_parts
 from orchestrator.cli.classes_option import CLASSES, read_classes
 from orchestrator.cli.commands.up_summary import print_docker_summary, print_local_summary
 from orchestrator.cli.options import NODES, PROTOCOLS, TAKE_OVER, UNSAFE_OLDER_DISK_OPTION, WORLDS
@@ -183,10 +184,9 @@ def _need_variant(variant: str, protocol: ProtocolName) -> None:
             f"`up` runs only variants of Multi-Paxos; add {option('protocol', ProtocolName.MULTI)}, "
             "or run a scenario with this variant"
         )
-    from paxos.variants.multi import VARIANTS
-
-    if variant not in VARIANTS:
-        raise LabError(f"there is no Multi-Paxos variant {variant!r}; use {', '.join(VARIANTS)}")
+    names = other_parts.multi_variant_names()
+    if variant not in names:
+        raise LabError(f"there is no Multi-Paxos variant {variant!r}; use {', '.join(names)}")
 
 
 def _need_same_nodes(paths: LabPaths, spec: ClusterSpec) -> None:

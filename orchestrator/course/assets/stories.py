@@ -15,7 +15,6 @@ from functools import cache
 from pathlib import Path
 from typing import Any, Final
 
-from orchestrator.harness.simulation import play_sim
 from orchestrator.results.writer import collect
 from orchestrator.scenarios.catalog import (
     BROKEN,
@@ -29,6 +28,7 @@ from orchestrator.scenarios.reading import read_with_data
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.resources import CODE
+from orchestrator.verification.simulation import play_sim
 from orchestrator.verification.variant_docs import (
     Change,
     Handler,

@@ -17,8 +17,8 @@ from orchestrator.backends.readiness import repair_cluster
 from orchestrator.backends.rpc import Clients
 from orchestrator.backends.spec import ClassesCode, ClusterSpec, DiskUse
 from orchestrator.console.summary import digest
-from orchestrator.harness import simulation
 from orchestrator.harness.runner import Runner
+from orchestrator.harness.simulator import SimulatedPlace
 from orchestrator.results import writer
 from orchestrator.trial.classes.purity import Guard
 from orchestrator.trial.contract import explained
@@ -158,7 +158,7 @@ class ClassChecks:
         run_limit = _SHRINK_LINE_COUNT // len(failure.events)
         least = shrink.shrink(failure, self._implementation, run_limit=run_limit).outcome
         record = shrink.replayed(least, self._implementation)
-        run = self._saved(simulation.SimulatedPlace(record.members), record.record)
+        run = self._saved(SimulatedPlace(record.members), record.record)
         detail = f"seed {least.plan.seed}, {least.plan.node_count} nodes"
         if run.verdict.violations:
             return _broken(run, detail, _story(record.record, run))
@@ -230,13 +230,13 @@ class ClassChecks:
             return None
         if not check_lines(record.world.lines).violations:
             return None
-        run = self._saved(simulation.SimulatedPlace(record.members), record.record)
+        run = self._saved(SimulatedPlace(record.members), record.record)
         bounds = replace(model, whole_steps=False).bounds
         story = [counterexample.describe_move(move) for move in trace]
         way = "a counterexample" if model is _LATE else "shortest counterexample"
         return _broken(run, f"{way} within {bounds}", story)
 
-    def _saved(self, place: simulation.SimulatedPlace, record: RunRecord) -> writer.Result:
+    def _saved(self, place: SimulatedPlace, record: RunRecord) -> writer.Result:
         self._guard.ask_again()
         name = writer.new_run_name(self._paths, OWN_CLASSES)
         return writer.collect(

@@ -18,7 +18,6 @@ from orchestrator.console.console import make_console
 from orchestrator.console.layout import paragraph, whole
 from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
-from orchestrator.harness.variants import implementation_of
 from orchestrator.results.writer import new_run_name
 from orchestrator.scenarios.writing import write_scenario
 from orchestrator.utils.errors import LabError
@@ -38,7 +37,9 @@ from orchestrator.verification.explore_output import (
     shown_verdicts,
     with_progress,
 )
+from orchestrator.verification.implementations import implementation_of
 from orchestrator.verification.parallel.base import go_on
+from orchestrator.verification.simulation import play_sim
 from paxos.checker import check_lines
 from paxos.events.subject import subject_of, subject_sentence
 from paxos.explorer import Ended, ModelError, Watch
@@ -306,7 +307,7 @@ def _replay(console: Console, name: str, data: dict[str, Any]) -> dict[str, Any]
     if variant and violations:
         data = {**data, "breaks": violations[0].rule}
         data["steps"] = data.pop("steps")
-    session = Session(paths, silent=True, seed=_SEED)
+    session = Session(paths, silent=True, seed=_SEED, simulate=play_sim)
     with interruptible(), contextlib.closing(session):
         result = session.run_and_print(plan_run(parse(name, data), WorldName.SIM, data["nodes"]))
     path = result.folder / f"{name}.yaml"

@@ -6,12 +6,12 @@ from typing import Any
 from rich.console import Console
 
 from orchestrator.console.layout import paragraph
-from orchestrator.harness.variants import implementation_of
 from orchestrator.results.writer import keep_log, new_run_name
 from orchestrator.utils.paths import LabPaths
 from orchestrator.verification.fuzz import SavedFailure, run_fuzz
 from orchestrator.verification.fuzz_batches import FuzzOrder
 from orchestrator.verification.fuzz_output import repeat_command, shrinking
+from orchestrator.verification.implementations import implementation_of
 from paxos.events import Event
 from paxos.events.rules import rule_label
 from paxos.multi_protocol.context import Settings

@@ -26,7 +26,6 @@ from orchestrator.console.layout import new_table, paragraph, show_table
 from orchestrator.console.reporters import SCREEN
 from orchestrator.harness.planned_run import plan_run
 from orchestrator.harness.session import Session
-from orchestrator.harness.variants import implementation_of
 from orchestrator.scenarios.finding import find_scenario
 from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.json_io import indented
@@ -34,6 +33,8 @@ from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.repeat_hints import command_to_repeat
 from orchestrator.utils.signals import interruptible
 from orchestrator.verification import parallel
+from orchestrator.verification.implementations import implementation_of
+from orchestrator.verification.simulation import play_sim
 from orchestrator.verification.source_diff import print_diff, source_diff
 from orchestrator.verification.variant_docs import source_without_comments
 from paxos.checker import check_lines
@@ -208,7 +209,14 @@ def simulate(name: str) -> int:
     """Simulate the scenario of one broken variant. Return 0 if its violation was caught."""
     scenario = read_scenario(find_scenario(name))
     # A message flow longer than ``rows`` lines is shortened. ``alone`` marks this as the only run.
-    session = Session(LabPaths.from_environment(), 0, rows=SCREEN, alone=True, seed=SCENARIO_SEED)
+    session = Session(
+        LabPaths.from_environment(),
+        0,
+        rows=SCREEN,
+        alone=True,
+        seed=SCENARIO_SEED,
+        simulate=play_sim,
+    )
     with interruptible(), closing(session):
         session.run_series([plan_run(scenario, WorldName.SIM, scenario.node_counts[0])])
         options = {"world": WorldName.SIM, "seed": SCENARIO_SEED}

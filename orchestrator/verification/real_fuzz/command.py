@@ -16,7 +16,6 @@ from orchestrator.backends.spec import ClusterSpec, DiskUse, code_of
 from orchestrator.console.console import make_console
 from orchestrator.console.layout import paragraph
 from orchestrator.console.spinner import showing_progress
-from orchestrator.harness.variants import implementation_of
 from orchestrator.results.checking import check_and_explain
 from orchestrator.results.run_folder import new_folder, write_verdict
 from orchestrator.results.staging import clear_leftovers
@@ -25,6 +24,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.signals import interruptible, undisturbed
+from orchestrator.verification.implementations import implementation_of
 from orchestrator.verification.real_fuzz.options import Options
 from orchestrator.verification.real_fuzz.runner import WorkloadOutcome, WorkloadRunner
 from orchestrator.verification.real_fuzz.summary import Summary

@@ -23,6 +23,7 @@ from orchestrator.scenarios.finding import find_scenario
 from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.paths import HOME_VARIABLE, LabPaths
+from orchestrator.verification.dry_run import rehearse
 from paxos.storage.segment_names import PREPARED, segment_name
 from tests.support.web.disks import compare_with_disks
 
@@ -212,7 +213,7 @@ def test_preflight_names_the_nodes_that_a_scenario_needs(name, out, non_voting, 
         NodesUnavailable, match=rf"needs {lack}\. .*--world sim.*make clean NODES=5"
     )
     with refused if lack else contextlib.nullcontext():
-        cast(read_scenario(find_scenario(name)), membership)
+        cast(read_scenario(find_scenario(name)), membership, rehearse)
 
 
 def test_series_skips_and_reports_scenarios_that_cannot_run(lab, tmp_path, monkeypatch):

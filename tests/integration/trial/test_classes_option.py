@@ -11,9 +11,9 @@ import pytest
 from click.testing import CliRunner
 
 from orchestrator.cli.main import app
-from orchestrator.harness.classes_preflight import for_classes
 from orchestrator.scenarios.finding import find_scenario
 from orchestrator.scenarios.reading import read_scenario
+from orchestrator.trial.in_process.preflight import for_classes
 from orchestrator.utils.classes_file import read_snapshot
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import PROJECT

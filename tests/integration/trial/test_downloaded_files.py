@@ -5,8 +5,8 @@ import sys
 
 import pytest
 
-from orchestrator.harness.classes import LoadedClasses
 from orchestrator.trial.classes.answers import AnswerGuard
+from orchestrator.trial.in_process.loading import LoadedClasses
 from orchestrator.utils.classes_file import read_snapshot
 from orchestrator.utils.errors import LabError
 from paxos.sandbox import api

@@ -4,9 +4,9 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import unquote
 
-from orchestrator.harness.variants import implementation_of
 from orchestrator.scenarios.catalog import FOLDER
 from orchestrator.scenarios.reading import read_scenario
+from orchestrator.verification.implementations import implementation_of
 from paxos.checker import merge
 from paxos.events import encode
 from paxos.simulator.player import SimulatedRun, play

@@ -2,9 +2,10 @@
 
 from orchestrator.console.multi.transcript import multi_transcript_of
 from orchestrator.console.reporters import SCREEN
-from orchestrator.harness.simulation import play_sim
 from orchestrator.results.end_state import end_state
+from orchestrator.verification.simulation import play_sim
 from paxos.checker import merge
+from paxos.sandbox.replay import replay
 from paxos.scenario import Run, check_expectations, parse
 
 SEED = 1
@@ -18,7 +19,7 @@ def scenario_of(*steps, **fields):
 
 def run_of(scenario, seed=SEED):
     """Run a scenario in the simulator, and return its record."""
-    return play_sim(scenario, scenario.node_counts[0], seed, "run")[1]
+    return play_sim(scenario, scenario.node_counts[0], seed, "run", replay=replay)[1]
 
 
 def events_of(run):

@@ -24,6 +24,7 @@ from orchestrator.live.recording.outcomes import outcome_of, summary
 from orchestrator.scenarios.finding import find_scenario
 from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.paths import LabPaths
+from orchestrator.verification.simulation import play_sim
 from paxos.checker import check_lines
 from paxos.events.subject import BUILT_IN
 from paxos.variants.multi import VARIANTS
@@ -44,7 +45,9 @@ def daemon(protocol):
 def simulate(name):
     """Save a simulated run of a scenario in the current directory."""
     scenario = read_scenario(find_scenario(name))
-    with contextlib.closing(Session(LabPaths(Path.cwd()), silent=True, seed=1)) as session:
+    with contextlib.closing(
+        Session(LabPaths(Path.cwd()), silent=True, seed=1, simulate=play_sim)
+    ) as session:
         session.run_and_print(plan_run(scenario, "sim", scenario.node_counts[0]))
 
 

@@ -10,9 +10,9 @@ from typing import Any
 import pytest
 
 from orchestrator.course.assets.stories import story_files
-from orchestrator.harness.variants import implementation_of
 from orchestrator.scenarios.catalog import broken_names
 from orchestrator.utils.paths import PROJECT
+from orchestrator.verification.implementations import implementation_of
 from paxos.checker import check_lines, merge
 from paxos.conformance.inputs import INPUTS, body_of, comparable, input_of
 from paxos.events import Event, decode, event_id_of

@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 from orchestrator.course.assets.stories import story_files
-from orchestrator.harness.variants import implementation_of
+from orchestrator.verification.implementations import implementation_of
 from paxos.checker import check_lines, merge
 from paxos.events import Event, decode, event_id_of, narrate
 from paxos.simulator.fuzz import run_seed

@@ -7,10 +7,10 @@ from functools import cache
 import pytest
 
 from orchestrator.console.flow_text import required_events, transcript_of
-from orchestrator.harness.simulation import play_sim
 from orchestrator.scenarios.catalog import broken_names, scenario_names
 from orchestrator.scenarios.finding import find_scenario
 from orchestrator.scenarios.reading import read_scenario
+from orchestrator.verification.simulation import play_sim
 from paxos.checker import check_lines, merge
 from paxos.events import event_id_of, narrate
 from paxos.scenario import parse

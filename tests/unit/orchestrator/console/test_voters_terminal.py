@@ -10,6 +10,7 @@ from orchestrator.console.reporters import SCREEN
 from orchestrator.harness.preflight import NodesUnavailable, cast
 from orchestrator.scenarios.finding import find_scenario
 from orchestrator.scenarios.reading import read_scenario
+from orchestrator.verification.dry_run import rehearse
 from tests.support.multi.full_epochs import run_with_short_epochs
 from tests.support.multi.transcripts import run_of, scenario_of, transcript_of
 
@@ -73,6 +74,10 @@ def test_scenario_is_refused_only_if_it_needs_the_vote_of_a_spare():
     membership = membership_with(("n4", "n5"))
     put = {"put": PUT["put"] | {"name": "write"}}
     expected = [{"answer": {"of": "write", "outcome": "ok"}, "fact": "the write succeeds"}]
-    cast(scenario_of({"kill": "n3"}, put, nodes=5, expectations=expected), membership)
+    cast(scenario_of({"kill": "n3"}, put, nodes=5, expectations=expected), membership, rehearse)
     with pytest.raises(NodesUnavailable, match="NODE=n4,n5"):
-        cast(scenario_of({"kill": ["n2", "n3"]}, put, nodes=5, expectations=expected), membership)
+        cast(
+            scenario_of({"kill": ["n2", "n3"]}, put, nodes=5, expectations=expected),
+            membership,
+            rehearse,
+        )

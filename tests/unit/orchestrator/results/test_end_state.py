@@ -12,6 +12,7 @@ from orchestrator.scenarios.catalog import BROKEN
 from orchestrator.scenarios.reading import read_scenario, read_with_data
 from orchestrator.scenarios.slips.search import find_slips
 from orchestrator.utils.paths import LabPaths
+from orchestrator.verification.simulation import play_sim
 from paxos.scenario import ScenarioError, model, parse
 from paxos.scenario.end_state import check_state
 from tests.support.expected_state import (
@@ -101,7 +102,7 @@ CASES = IN_EVERY_WORLD | {
 
 @pytest.mark.parametrize("name", CASES)
 def test_true_expectations_are_met_and_false_ones_are_not(tmp_path, name):
-    with contextlib.closing(Session(LabPaths(tmp_path), silent=True)) as session:
+    with contextlib.closing(Session(LabPaths(tmp_path), silent=True, simulate=play_sim)) as session:
         CASES[name].assert_results(session.run_and_print(plan_run(CASES[name].scenario, "sim", 3)))
 
 

@@ -14,7 +14,6 @@ import pytest
 from click.testing import CliRunner
 
 from orchestrator.cli.main import app
-from orchestrator.harness.simulation import play_sim
 from orchestrator.results import writer as collecting
 from orchestrator.results.checking import Replay, check_and_explain, replaying
 from orchestrator.results.staging import aside_of, clear_leftovers, held, made, part_of
@@ -22,6 +21,7 @@ from orchestrator.results.writer import Result, collect
 from orchestrator.scenarios.finding import find_scenario
 from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.paths import LabPaths
+from orchestrator.verification.simulation import play_sim
 from paxos.check import check_and_replay_path
 from paxos.checker import explain_path
 

@@ -8,12 +8,12 @@ from functools import cache
 
 import pytest
 
-from orchestrator.harness.simulation import play_sim
 from orchestrator.results.writer import collect
 from orchestrator.scenarios.catalog import broken_names, scenario_names
 from orchestrator.scenarios.finding import find_scenario
 from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.paths import LabPaths
+from orchestrator.verification.simulation import play_sim
 from paxos import check
 from paxos import check as check_module
 from paxos.checker import explain_path

@@ -9,7 +9,7 @@ from random import Random
 
 import pytest
 
-from orchestrator.harness.variants import implementation_of
+from orchestrator.verification.implementations import implementation_of
 from paxos.checker import check_lines
 from paxos.explorer import ALWAYS, Action, Envelope, Model, Move, ProtocolUnderTest, Trace, explore
 from paxos.explorer.actions import Interruption

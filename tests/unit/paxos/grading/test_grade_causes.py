@@ -9,10 +9,10 @@ from contextlib import nullcontext
 
 import pytest
 
-from orchestrator.harness.classes import ClassesError, LoadedClasses
 from orchestrator.trial.classes import exercise_worker, worker
 from orchestrator.trial.classes.answers import AnswerGuard
-from orchestrator.utils.classes_file import ClassesFile
+from orchestrator.trial.in_process.loading import LoadedClasses
+from orchestrator.utils.classes_file import ClassesError, ClassesFile
 from paxos.grading.attribution import CheckerError
 from paxos.grading.calls import InvalidCall
 from paxos.grading.exercises.texts import EXERCISES

@@ -16,7 +16,7 @@ from paxos.events.subject import BUILT_IN, subject_sentence
 from paxos.multi_protocol.election import Elector
 from paxos.runner.recipe_commands import MAX_EVENTS
 from paxos.scenario import parse
-from paxos.simulator.multi import election_choice
+from paxos.scenario.multi.election import election_on_real_nodes
 from paxos.simulator.player import play
 
 BUGS = {
@@ -131,7 +131,7 @@ def test_json_and_run_directory_record_the_election(
 @pytest.mark.parametrize(("release", "expected"), [("0.9.0", NO_PRE_VOTE), ("0.10.0", None)])
 def test_real_nodes_record_no_release(release, expected):
     scenario = parse("failover", file_data(steps=CRASH, release=release))
-    election = election_choice.non_default_election(scenario, is_simulated=False)
+    election = election_on_real_nodes(scenario)
     assert election == (expected and OtherElection(**expected))
 
 

@@ -20,6 +20,7 @@ from orchestrator.results.writer import Result
 from orchestrator.scenarios.catalog import BROKEN, FOLDER, broken_names, scenario_names
 from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.paths import HOME_VARIABLE, PROJECT, LabPaths
+from orchestrator.verification.simulation import play_sim
 from paxos.checker import OK, check_path, merge
 from paxos.scenario import IndexedEvents, Run, check_expectations, parse
 from paxos.simulator.player import play
@@ -44,7 +45,9 @@ def describe_failure(result: Result) -> str:
 @contextlib.contextmanager
 def session(home: Path, seed: int) -> Iterator[Session]:
     """Return a session that uses the simulator."""
-    with contextlib.closing(Session(LabPaths(home), silent=True, seed=seed)) as simulated:
+    with contextlib.closing(
+        Session(LabPaths(home), silent=True, seed=seed, simulate=play_sim)
+    ) as simulated:
         yield simulated
 
 

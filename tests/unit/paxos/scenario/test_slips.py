@@ -7,11 +7,12 @@ from functools import cache
 import pytest
 from ruamel.yaml import YAML
 
-from orchestrator.harness.simulation import play_sim
 from orchestrator.scenarios.catalog import FOLDER
 from orchestrator.scenarios.reading import read_scenario
 from orchestrator.scenarios.slips import field_types
 from orchestrator.scenarios.slips.search import find_slips
+from orchestrator.verification.simulation import play_sim
+from paxos.sandbox.replay import replay
 from paxos.scenario import parse
 from paxos.scenario.model import MustHappen
 from paxos.scenario.pattern import Is, Pattern
@@ -333,7 +334,7 @@ def correct_files():
 def test_bundled_scenario_or_export_has_no_warning(path):
     scenario = read_scenario(path)
     seed = 1 if scenario.sandbox is None else scenario.seed
-    _, record = play_sim(scenario, scenario.node_counts[0], seed, path.stem)
+    _, record = play_sim(scenario, scenario.node_counts[0], seed, path.stem, replay=replay)
     backend = record.backend
     slips = find_slips(scenario, backend.members, backend.events())
     assert [slip for slip in slips if not slip.is_note] == []

@@ -14,6 +14,7 @@ from orchestrator.scenarios.multi_catalog import MULTI_DEMO
 from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.enter import wait_for_enter
 from orchestrator.utils.paths import LabPaths
+from orchestrator.verification.simulation import play_sim
 from paxos.scenario.reading import Names, ScenarioError
 from paxos.scenario.steps import read_step, write_step
 from paxos.simulator.player import play
@@ -38,7 +39,7 @@ def output_of(tmp_path, capsys, keyboard):
     keyboard.close()
 
     def run(scenario, **options):
-        session = Session(LabPaths(tmp_path), **options)
+        session = Session(LabPaths(tmp_path), simulate=play_sim, **options)
         assert (
             session.run_and_print(plan_run(scenario, "sim", scenario.node_counts[0])).exit_code == 0
         )

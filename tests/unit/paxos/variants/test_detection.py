@@ -9,8 +9,8 @@ import pytest
 from click.testing import CliRunner
 
 from orchestrator.cli.main import app
-from orchestrator.harness.variants import implementation_of
 from orchestrator.verification import variant_checks as trials
+from orchestrator.verification.implementations import implementation_of
 from orchestrator.verification.multi import variants as multi_variants
 from orchestrator.verification.variant_docs import diff, markdown
 from paxos.explorer import Explored

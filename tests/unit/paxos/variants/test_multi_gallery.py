@@ -15,6 +15,7 @@ from orchestrator.scenarios.multi_catalog import broken_multi_names
 from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.paths import HOME_VARIABLE, LabPaths
 from orchestrator.verification.multi import variants as multi_variants
+from orchestrator.verification.simulation import play_sim
 from paxos.checker import OK
 from paxos.checker.history import quoted_value
 from paxos.checker.multi.labels import with_batch_labels
@@ -23,7 +24,9 @@ from paxos.variants.multi import VARIANTS
 
 def simulate(home, scenario, seed=1):
     """Run a scenario in the simulator."""
-    with contextlib.closing(Session(LabPaths(home), silent=True, seed=seed)) as session:
+    with contextlib.closing(
+        Session(LabPaths(home), silent=True, seed=seed, simulate=play_sim)
+    ) as session:
         return session.run_and_print(plan_run(scenario, "sim", scenario.node_counts[0]))
 
 

@@ -6,11 +6,11 @@ from pathlib import Path
 import pytest
 
 from orchestrator.course.assets.stories import list_stories, story_files
-from orchestrator.harness.simulation import play_sim
 from orchestrator.results.writer import collect
 from orchestrator.scenarios.multi_catalog import MULTI_DEMO
 from orchestrator.scenarios.reading import read_with_data
 from orchestrator.utils.paths import LabPaths
+from orchestrator.verification.simulation import play_sim
 from paxos.events import decode, event_id_of
 from tests.support.paths import ROOT
 from tests.support.web.nodejs import ask_node

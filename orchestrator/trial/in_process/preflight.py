@@ -4,19 +4,16 @@ A scenario describes our code, and may wait for something that Paxos does not re
 Nack. A dry run in the simulator finds that out, because waiting takes no real time there.
 """
 
-import shlex
 from dataclasses import replace
 from typing import Final
 
-from orchestrator.harness.classes import ClassesError, load_classes
-from orchestrator.harness.classes_diagnosis import first_mistake, requests_without_nack
-from orchestrator.results.stopped import StoppedResult
-from orchestrator.results.writer import Result
-from orchestrator.utils.classes_file import ClassesFile
+from orchestrator.trial.in_process.advice import try_command
+from orchestrator.trial.in_process.diagnosis import first_mistake, requests_without_nack
+from orchestrator.trial.in_process.loading import load_classes
+from orchestrator.utils.classes_file import ClassesError, ClassesFile
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.option_hints import option
-from paxos.checker import OK, check_lines
-from paxos.events.class_errors import REASON_PREFIX
+from paxos.checker import check_lines
 from paxos.events.rules import OWN_CLASSES
 from paxos.protocols import ProtocolName
 from paxos.scenario import model as do
@@ -60,34 +57,6 @@ def for_classes(
     return replace(own, steps=tuple(map(_short_wait, own.steps)))
 
 
-def advice(classes: ClassesFile, result: Result) -> str:
-    """Say whether a run that did not go as expected points to a mistake in the classes."""
-    if REASON_PREFIX in (result.failure or ""):
-        return f"{result.failure}."
-    if result.caught:
-        return ""
-    if result.verdict.violations:
-        return f"To look for the mistake in your code, run {_try_command(classes)}."
-    is_aborted = isinstance(result, StoppedResult) and not result.timed_out
-    if result.verdict.verdict != OK or is_aborted:
-        return ""
-    if mistake := first_mistake(classes):
-        return f"{mistake} For details, run {_try_command(classes)}."
-    return (
-        "A scenario's steps and expectations describe the code that it was written for. Correct "
-        f"code may differ, for example by sending no Nack, so this does not make {classes.name} "
-        "unsafe."
-    )
-
-
-def pass_caveat(classes: ClassesFile) -> str:
-    """Say that a scenario which passed is weak evidence, and how to get more."""
-    return (
-        "One run proves little: unsafe code often passes a scenario. To check your code "
-        f"against each rule, run {_try_command(classes)}."
-    )
-
-
 def _check_kind(scenario: do.Scenario) -> None:
     if scenario.protocol == ProtocolName.MULTI:
         problem = f"runs Multi-Paxos, but {option('classes')} applies only to single-decree Paxos"
@@ -127,11 +96,7 @@ def _missing_detail(classes: ClassesFile, run: SimulatedRun, ours: SimulatedRun)
             f"a detail of our code.\nA dry run of {classes.name} violated no safety rule, "
             f"but stopped at {run.failure}."
         )
-    return f"{need}\nChoose another scenario, or run {_try_command(classes)}."
-
-
-def _try_command(classes: ClassesFile) -> str:
-    return f"`paxos-lab try {shlex.quote(classes.path)}`"
+    return f"{need}\nChoose another scenario, or run {try_command(classes)}."
 
 
 def _short_wait(step: do.Step) -> do.Step:

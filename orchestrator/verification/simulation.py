@@ -1,22 +1,14 @@
 """Runs a scenario in the simulator. The run is checked and saved like one on real nodes."""
 
 from collections.abc import Callable
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
-from orchestrator.harness.classes import running_parts
-from orchestrator.utils.classes_file import ClassesFile
+from orchestrator.harness.simulator import SimulatedPlace
+from orchestrator.verification.implementations import UserClasses, running_parts
 from paxos.runner.run import RunRecord
 from paxos.scenario import Scenario
+from paxos.simulator.implementation import Implementation
 from paxos.simulator.player import play as play_in_virtual_time
-from paxos.worlds import WorldName
-
-
-@dataclass(frozen=True, slots=True)
-class SimulatedPlace:
-    """The description of the simulated cluster in a run directory."""
-
-    members: tuple[str, ...]
-    world: WorldName = WorldName.SIM
 
 
 def play_sim(
@@ -26,13 +18,14 @@ def play_sim(
     run: str,
     *,
     on_stop: Callable[[RunRecord], None] | None = None,
-    classes: ClassesFile | None = None,
+    classes: UserClasses | None = None,
+    replay: Callable[[Scenario, int, int, Implementation], RunRecord] | None = None,
 ) -> tuple[SimulatedPlace, RunRecord]:
-    """Run a scenario in the simulator.
+    """Run a scenario in the simulator. Implements ``Simulate``.
 
     Args:
-        run: the name of the run directory. It appears in no event.
-        on_stop: called with the run so far after each step that has ``look``.
+        classes: the user's role classes, which every node runs.
+        replay: runs a scenario that was exported from the sandbox. Only such a scenario needs it.
 
     Raises:
         LabError: there is no such variant, or the user's classes failed.
@@ -41,8 +34,7 @@ def play_sim(
         scenario.variant, classes, protocol=scenario.protocol, prints=True
     ) as implementation:
         if scenario.sandbox is not None:
-            from paxos.sandbox.replay import replay  # noqa: PLC0415 - slow to load
-
+            assert replay, f"{scenario.name} has sandbox commands, so the caller must pass `replay`"
             record = replay(scenario, node_count, seed, implementation)
             return SimulatedPlace(record.backend.members), replace(record, run=run)
         result = play_in_virtual_time(scenario, node_count, seed, implementation, on_stop=on_stop)

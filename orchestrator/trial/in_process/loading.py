@@ -8,30 +8,24 @@ import sys
 import tempfile
 import textwrap
 from collections.abc import Callable, Iterator
-from contextlib import AbstractContextManager, contextmanager, nullcontext
+from contextlib import contextmanager
 from functools import cache
 from pathlib import Path
 from typing import Any, Final
 
 from node import custom_roles
 from node.runtime.bad_class import BadClass
-from orchestrator.harness.variants import implementation_of
-from orchestrator.utils.classes_file import ClassesFile
+from orchestrator.utils.classes_file import ClassesError, ClassesFile
 from orchestrator.utils.errors import LabError
 from paxos.events.rules import OWN_CLASSES
 from paxos.grading.exercises.clashes import clash_problem
 from paxos.grading.exercises.missing import missing_text
 from paxos.grading.usage import missing_or_uncalled
 from paxos.protocol import ROLES, Instance, Roles, Settings
-from paxos.protocols import ProtocolName
 from paxos.simulator.implementation import Implementation
 from paxos.user_classes.output import CallOutput
 
 _PRINT_LIMIT_CHARS: Final = 20_000
-
-
-class ClassesError(LabError):
-    """An error in the user's code."""
 
 
 class LoadedClasses:
@@ -129,18 +123,3 @@ class LoadedClasses:
 def load_classes(classes: ClassesFile) -> LoadedClasses:
     """Execute a snapshot, once in each process."""
     return LoadedClasses(classes)
-
-
-def running_parts(
-    variant: str | None,
-    classes: ClassesFile | None,
-    *,
-    protocol: ProtocolName = ProtocolName.SINGLE,
-    prints: bool = False,
-) -> AbstractContextManager[Implementation]:
-    """Return a context with the user's classes if there are any, or else with the variant's."""
-    if classes is None:
-        return nullcontext(implementation_of(variant, protocol=protocol))
-    # The simulator caches the result of each call, so classes that ran before would print nothing.
-    loaded = LoadedClasses(classes) if prints else load_classes(classes)
-    return loaded.running(prints=prints)

@@ -2,8 +2,8 @@
 
 from functools import cache
 
-from orchestrator.harness.classes import ClassesError, load_classes
-from orchestrator.utils.classes_file import ClassesFile
+from orchestrator.trial.in_process.loading import load_classes
+from orchestrator.utils.classes_file import ClassesError, ClassesFile
 from paxos.grading.rule_check import first_failure
 from paxos.protocol import Accept, Ballot, Instance, Nack, Prepare, Send, Settings
 
@@ -34,11 +34,3 @@ def requests_without_nack(classes: ClassesFile) -> set[str]:
         for request, (_, effects) in results.items()
         if not any(isinstance(e, Send) and isinstance(e.message, Nack) for e in effects)
     }
-
-
-def may_be_slow(classes: ClassesFile) -> bool:
-    """Return whether the classes follow the rules, but may miss a time limit for lack of Nacks.
-
-    Without a Nack, a proposer that is far behind gains only one round with each timeout.
-    """
-    return bool(requests_without_nack(classes)) and not first_mistake(classes)

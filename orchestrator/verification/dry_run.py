@@ -12,10 +12,7 @@ from paxos.simulator.player import play
 
 
 def rehearse(scenario: Scenario, membership: Membership, seed: int) -> set[int]:
-    """Simulate the scenario, and return a set of numbers that identify what failed.
-
-    The set contains 0 if a step failed, and the position (from 1) of each unmet expectation.
-    """
+    """Simulate the scenario, and return numbers that identify what failed. Implements ``DryRun``."""
     before = [do.Step(action) for action in _losses(membership)]
     record = play(
         replace(scenario, steps=(*before, *scenario.steps)), len(membership.members), seed
