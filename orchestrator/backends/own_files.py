@@ -21,17 +21,28 @@ from paxos.worlds import WorldName
 _ANNOUNCEMENT: Final = re.compile(r"[0-9]{19}-[0-9]{1,9}")
 """The name of a directory in ``state/scenarios/``: a time in nanoseconds, and a process ID."""
 
+# The variants of releases up to 3.0.0, which did not always call `record_name` for their disks.
+# A new variant needs no entry.
+_UNRECORDED_VARIANTS: Final = """
+    accept-below-promise accepted-counted-twice accepted-forgotten accepts-once across-ballots
+    answer-when-promised applied-slot-reused checkpoint-drops-tail commit-any-ballot corrupt-skipped
+    counts-once-accepted disk-reformatted edited-lists expire-ignores-renewal expire-without-log
+    half-quorum ignore-accepted late-promise leader-reads-alone lowest-report mark-covers-lost-vote
+    most-reported never-retries new-disk-votes no-backoff no-sessions number-reused number-shared
+    one-promise own-value-told past-the-stop promise-counted-twice promise-forgotten
+    promise-not-raised promise-omits-accepted promise-one-slot promised-as-accepted promises-copied
+    ranges-starve removed-node-votes reply-before-write skips-phase-1 small-quorum
+    snapshot-without-sessions snapshot-without-voters stale-nack stale-promises strict-accept
+    sync-lies sync-retried unknown-as-failed votes-after-compaction watch-skips-gap written-in-place
+"""
+
 
 def local_folders(paths: LabPaths, node_count: int) -> list[Path]:
     """Return the existing directories of all local clusters of one size."""
     folders = sorted((paths.state / "local").glob(f"{node_count}*/"))
     if not folders:
         return []
-    # The variants are slow to load.
-    from paxos import variants  # noqa: PLC0415
-    from paxos.variants import multi as multi_variants  # noqa: PLC0415
-
-    codes = _any_of(["correct", OWN_CLASSES, *variants.VARIANTS, *multi_variants.VARIANTS])
+    codes = _any_of(["correct", OWN_CLASSES, *_UNRECORDED_VARIANTS.split()])
     runs = _any_of(["live", "fuzz", *_scenario_names(paths)])
     # See ``_folder_name`` in ``local/cluster.py``.
     unsafe = rf"-({codes}|quorums-[1-9]-[1-9])(-manual)?(-({runs}))?"
@@ -42,7 +53,8 @@ def local_folders(paths: LabPaths, node_count: int) -> list[Path]:
 def record_name(folder: Path, lock: IO[bytes]) -> None:
     """Write a directory's name into its open lock file, which distinguishes it from a copy.
 
-    The name may contain that of a user's scenario, which is unknown once its runs are deleted.
+    The name may contain that of a variant, or that of a user's scenario, which is unknown once its
+    runs are deleted.
     """
     # A node reports a full disk itself. Without the record, the directory is only kept.
     with contextlib.suppress(OSError):

@@ -275,7 +275,7 @@ class LocalCluster:
         """
         # The lock lasts while the file is open, so it ends with this process.
         self._lock = own_folder(self._paths, self._folder, self.state_place)
-        if self._spec.reserved_for:
+        if self._spec.is_throwaway:
             own_files.record_name(self._folder, self._lock)
 
     def _name_cluster(self) -> None:

@@ -18,7 +18,7 @@ from orchestrator.backends.docker.images import builder
 from orchestrator.backends.docker.ownership import claim
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.own_files import local_folders
-from orchestrator.backends.spec import ClusterSpec, DiskUse
+from orchestrator.backends.spec import ClusterSpec, DiskUse, code_of
 from orchestrator.cli.commands.kept_volumes import describe_kept_volumes
 from orchestrator.cli.commands.up import _erased_disks_notice
 from orchestrator.cli.main import app
@@ -259,6 +259,15 @@ def test_clean_removes_our_files_and_no_others(paths):
     run("clean", "--force")
     assert files_in(paths.state) == {name: name for name in USERS_FILES}
     assert not (paths.state / "local/3-multi").exists()
+
+
+def test_folder_of_a_new_variant_is_recognised_and_its_copy_is_not(paths):
+    spec = ClusterSpec("local", 3, code=code_of("brand-new", None), disks=DiskUse.TEMPORARY)
+    with contextlib.closing(LocalCluster(paths, spec)) as cluster:
+        cluster.own()
+    folder = cluster.disks[0]
+    shutil.copytree(folder, folder.with_name(f"{folder.name}-backup"))
+    assert local_folders(paths, 3) == [folder]
 
 
 def test_folder_of_every_bundled_scenario_is_recognised(paths):
