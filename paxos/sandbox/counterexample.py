@@ -13,7 +13,7 @@ from paxos.checker import check_lines
 from paxos.events import event_id_of
 from paxos.events.rules import rule_label
 from paxos.explorer import ALWAYS
-from paxos.runner import recipe_commands
+from paxos.runner.recipe_commands import MAX_COMMANDS, MAX_EVENTS
 from paxos.sandbox.logs import table_of
 from paxos.sandbox.play import Play
 from paxos.sandbox.recipe import VERSION, SandboxError, Stories, read_recipe
@@ -44,73 +44,103 @@ _DISK_MODEL_HINT: Final = (
     "The model checker allows more disk faults than a cluster does: it may corrupt any record, "
     "and copy any promise that was ever sent. "
 )
-NO_LONGER_REACHABLE: Final = (
-    "the step in progress at this event finishes before manual delivery can start, and then the "
-    "violation is no longer reachable. Explore from a slightly earlier or later event"
-)
-VIOLATED_BEFORE_MANUAL: Final = (
-    "the step in progress at this event violates a rule before manual delivery can start. "
-    "Look at the events that follow it"
-)
 
 _VERBS_WITH_INSTANCE: Final = frozenset({"propose", "deliver", "fire", "failpoint", "next_round"})
 
 
 @dataclass(frozen=True, slots=True)
-class Branch:
-    """A counterexample that was run as a recipe.
+class Counterexample:
+    """A violation that the model checker can reach from an event of a run.
 
     Attributes:
-        after: the number of initial events that this run shares with the original run.
-        breaks: whether every step ran and the predicted violation came after the shared events.
-        refused: why a step was not possible, or ``None``.
+        starting_event: the ID of that event.
+        rule: the rule that is violated.
+        instance: the number of the instance in which it is violated.
+        paused_nodes: the nodes that are paused at the starting event.
+        sentences: a description of each of the model's steps.
+        steps: the same as scenario steps, in plain data.
+        why_no_steps: the reason, if scenario steps cannot express the model's steps.
+        scenario: a scenario, in plain data, that repeats the run from its start with manual
+            delivery and then takes the steps.
+        why_no_scenario: the reason, if the run cannot be repeated like that.
     """
 
-    recipe: dict[str, Any]
-    after: int
-    play: Play
-    breaks: bool
-    refused: str | None
+    starting_event: str
+    rule: str
+    instance: int
+    paused_nodes: Sequence[str]
+    sentences: Sequence[str]
+    steps: Sequence[Mapping[str, Any]]
+    why_no_steps: str | None
+    scenario: Mapping[str, Any] | None
+    why_no_scenario: str | None
+
+    @classmethod
+    def of(cls, result: Mapping[str, Any]) -> Counterexample:
+        """Read a result of :func:`paxos.whatif.whatif` whose verdict is ``can go wrong``."""
+        return cls(
+            starting_event=result["at"],
+            rule=next(name for name in ALWAYS if result["properties"].get(name) == "broken"),
+            instance=result["instance"],
+            paused_nodes=[node["node"] for node in result["nodes"] if node["status"] == "paused"],
+            sentences=result["way"],
+            steps=result["steps"],
+            why_no_steps=result["not_playable"],
+            scenario=result["scenario"],
+            why_no_scenario=result["no_scenario"],
+        )
 
 
-def as_branch(
-    result: Mapping[str, Any], prefix_recipe: Mapping[str, Any] | None, after: int, stories: Stories
-) -> tuple[Branch | None, str | None]:
-    """Convert the counterexample in a what-if result to a recipe.
+@dataclass(frozen=True, slots=True)
+class RecipePrefix:
+    """A recipe that repeats the first ``event_count`` events of a run, then delivers manually."""
 
-    Args:
-        prefix_recipe: the original run's recipe up to the starting event, with manual delivery from
-            there on; ``None`` for a log without a recipe.
-        after: the number of events to share with the original run.
+    recipe: Mapping[str, Any]
+    event_count: int
 
-    Returns:
-        The counterexample and ``None``, or ``None`` and the reason why there is no recipe.
+
+@dataclass(frozen=True, slots=True)
+class Branch:
+    """A recipe that was run, and that reproduced a counterexample's violation.
+
+    Attributes:
+        shared_event_count: the number of initial events that it shares with the original run.
     """
-    if result["not_playable"] is not None:
-        return None, _UNPLAYABLE.format(result["not_playable"])
-    first = 0
-    rule = next(name for name in ALWAYS if result["properties"].get(name) == "broken")
-    if prefix_recipe is None:
-        if result["scenario"] is None:
-            return None, _NOT_REPLAYABLE.format(result["no_scenario"])
-        draft = _recipe_of_scenario(result["scenario"])
-        after = 0
-    else:
-        draft = _extended_recipe(result, prefix_recipe, stories)
-        first = len(prefix_recipe["commands"])
-    count = len(draft["commands"])
-    if count > recipe_commands.MAX_COMMANDS:
-        return None, _TOO_LONG.format(recipe_commands.MAX_COMMANDS, count)
-    try:
-        branch = _run_counterexample(draft, first, after, rule, result["instance"], stories)
-    except SandboxError as error:
-        # A log may contain longer strings than a recipe allows.
-        return None, _NO_RECIPE.format(error)
-    if branch.breaks:
-        return branch, None
-    reason = f"{rule_label(rule)} was not violated" if branch.refused is None else branch.refused
-    has_disk_fault = any("disk_fault" in step for step in result["steps"])
-    return None, _NOT_REPRODUCED.format(reason, _DISK_MODEL_HINT if has_disk_fault else "")
+
+    recipe: Mapping[str, Any]
+    shared_event_count: int
+
+
+@dataclass(frozen=True, slots=True)
+class NoBranch:
+    """The reason, for the user, why a counterexample has no recipe."""
+
+    reason: str
+
+
+def branch_from_start(counterexample: Counterexample, stories: Stories) -> Branch | NoBranch:
+    """Convert the counterexample of a run that has no recipe. The branch shares no event with it."""
+    if counterexample.why_no_steps is not None:
+        return NoBranch(_UNPLAYABLE.format(counterexample.why_no_steps))
+    if counterexample.scenario is None:
+        return NoBranch(_NOT_REPLAYABLE.format(counterexample.why_no_scenario))
+    draft = _recipe_of_scenario(counterexample.scenario)
+    return _verified(draft, counterexample, stories, shared_command_count=0, shared_event_count=0)
+
+
+def branch_after_prefix(
+    counterexample: Counterexample, prefix: RecipePrefix, stories: Stories
+) -> Branch | NoBranch:
+    """Convert a counterexample by appending its steps to the original run's recipe."""
+    if counterexample.why_no_steps is not None:
+        return NoBranch(_UNPLAYABLE.format(counterexample.why_no_steps))
+    return _verified(
+        _extended_recipe(counterexample, prefix.recipe, stories),
+        counterexample,
+        stories,
+        shared_command_count=len(prefix.recipe["commands"]),
+        shared_event_count=prefix.event_count,
+    )
 
 
 def _recipe_of_scenario(scenario: Mapping[str, Any]) -> dict[str, Any]:
@@ -129,13 +159,13 @@ def _recipe_of_scenario(scenario: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _extended_recipe(
-    result: Mapping[str, Any], prefix_recipe: Mapping[str, Any], stories: Stories
+    counterexample: Counterexample, prefix_recipe: Mapping[str, Any], stories: Stories
 ) -> dict[str, Any]:
     """Append the counterexample's steps to a recipe that ends in manual delivery."""
     numbers = Play(read_recipe(prefix_recipe, stories)).instances
-    name = next((name for name, number in numbers.items() if number == result["instance"]), None)
-    paused = [node["node"] for node in result["nodes"] if node["status"] == "paused"]
-    steps = [*({"resume": node} for node in paused), *result["steps"]]
+    instance = counterexample.instance
+    name = next((name for name, number in numbers.items() if number == instance), None)
+    steps = [*({"resume": node} for node in counterexample.paused_nodes), *counterexample.steps]
     return {**prefix_recipe, "commands": [*prefix_recipe["commands"], *_commands(steps, name)]}
 
 
@@ -147,33 +177,55 @@ def _commands(steps: Sequence[Mapping[str, Any]], instance: str | None) -> Itera
             continue
         if instance is not None and verb in _VERBS_WITH_INSTANCE:
             content = {**content, "instance": instance}
-        yield {"after": recipe_commands.MAX_EVENTS, "do": {verb: content}}
+        yield {"after": MAX_EVENTS, "do": {verb: content}}
 
 
-def _run_counterexample(
-    draft: dict[str, Any], first: int, after: int, rule: str, instance: int, stories: Stories
-) -> Branch:
-    """Run a counterexample, and set each command's ``after`` to the event count at which it ran.
+def _verified(
+    draft: Mapping[str, Any],
+    counterexample: Counterexample,
+    stories: Stories,
+    *,
+    shared_command_count: int,
+    shared_event_count: int,
+) -> Branch | NoBranch:
+    """Run a recipe, and return it as a branch if it reproduces the violation.
 
-    Args:
-        first: the index of the counterexample's first command.
-        after: the number of initial events that the counterexample shares with the original run.
-        instance: the number of the instance in which ``rule`` should be violated.
+    The first ``shared_command_count`` commands and ``shared_event_count`` events are those of the
+    original run.
     """
-    play = played(read_recipe(draft, stories))
+    if (count := len(draft["commands"])) > MAX_COMMANDS:
+        return NoBranch(_TOO_LONG.format(MAX_COMMANDS, count))
+    try:
+        play = played(read_recipe(draft, stories))
+    except SandboxError as error:
+        # A log may contain longer strings than a recipe allows.
+        return NoBranch(_NO_RECIPE.format(error))
+    # If a command of the original run is skipped, ignore that: it was skipped in that run too.
+    skipped = [entry for entry in play.refused if entry.command >= shared_command_count]
+    if not skipped and _has_violation(play, counterexample, shared_event_count):
+        return Branch(_with_actual_positions(draft, play), shared_event_count)
+    rule = rule_label(counterexample.rule)
+    reason = skipped[0].sentence if skipped else f"{rule} was not violated"
+    has_disk_fault = any("disk_fault" in step for step in counterexample.steps)
+    return NoBranch(_NOT_REPRODUCED.format(reason, _DISK_MODEL_HINT if has_disk_fault else ""))
+
+
+def _has_violation(play: Play, counterexample: Counterexample, shared_event_count: int) -> bool:
+    """Return whether a run has the counterexample's violation."""
+    verdict = check_lines(play.events, table_of(play), trusted=True)
+    # Violations in the shared events were not caused by the counterexample.
+    later_ids = {event_id_of(event) for event in play.events[shared_event_count:]}
+    return any(
+        (violation.rule, violation.instance) == (counterexample.rule, counterexample.instance)
+        and event_id_of(violation.at) in later_ids
+        for violation in verdict.violations
+    )
+
+
+def _with_actual_positions(draft: Mapping[str, Any], play: Play) -> dict[str, Any]:
+    """Set each command's ``after`` to the event count at which it ran."""
     commands = [
         {**command, "after": min(command["after"], issued_after)}
         for command, issued_after in zip(draft["commands"], play.given, strict=False)
     ]
-    recipe = {**draft, "commands": [*commands, *draft["commands"][len(commands) :]]}
-    verdict = check_lines(play.events, table_of(play), trusted=True)
-    # If a command of the original run is refused, ignore that: it was refused in that run too.
-    refused = next((r.sentence for r in play.refused if r.command >= first), None)
-    # Violations in the shared prefix were not caused by the counterexample.
-    later_ids = {event_id_of(event) for event in play.events[after:]}
-    breaks = refused is None and any(
-        (violation.rule, violation.instance) == (rule, instance)
-        and event_id_of(violation.at) in later_ids
-        for violation in verdict.violations
-    )
-    return Branch(recipe, after, play, breaks, refused)
+    return {**draft, "commands": [*commands, *draft["commands"][len(commands) :]]}

@@ -15,8 +15,17 @@ each other. Like those two packages, this one does no I/O: it takes events and r
 ``answer``          the entry point and its JSON result.
 """
 
-from paxos.whatif.answer import MAX_BOUNDS, whatif
+from paxos.whatif.answer import DEFAULT_BALLOTS, MAX_BOUNDS, whatif
 from paxos.whatif.moment import WhatIfError, variant_of
 from paxos.whatif.reconstruction import NodeNow, Now, reconstruct
 
-__all__ = ["MAX_BOUNDS", "NodeNow", "Now", "WhatIfError", "reconstruct", "variant_of", "whatif"]
+__all__ = [
+    "DEFAULT_BALLOTS",
+    "MAX_BOUNDS",
+    "NodeNow",
+    "Now",
+    "WhatIfError",
+    "reconstruct",
+    "variant_of",
+    "whatif",
+]

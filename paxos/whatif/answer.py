@@ -22,6 +22,7 @@ SCHEMA_VERSION: Final = 1
 LIMIT_OF_CHOICES: Final = 40_000
 LIMIT_OF_NODES: Final = 300_000
 
+DEFAULT_BALLOTS: Final = 2
 MAX_BOUNDS: Final = {"ballots": 4, "crashes": 3, "disk_faults": 2}
 """The maximum of each bound."""
 
@@ -33,7 +34,7 @@ def whatif(
     run: Mapping[str, Any] | None = None,
     instance: int | str | None = None,
     under_test: ProtocolUnderTest | None = None,
-    ballots: int = 2,
+    ballots: int = DEFAULT_BALLOTS,
     crashes: int | None = None,
     disk_faults: int | None = None,
     limit: int | None = None,

@@ -10,9 +10,8 @@ import pytest
 from orchestrator.course.assets.core_archive import scenario_data
 from orchestrator.course.assets.stories import story_files
 from paxos.sandbox import SandboxError, run, whatif
-from paxos.sandbox.counterexample import NO_LONGER_REACHABLE, VIOLATED_BEFORE_MANUAL
 from paxos.sandbox.recipe import read_recipe
-from paxos.sandbox.whatif import STEP_FINISHES
+from paxos.sandbox.whatif import NO_LONGER_REACHABLE, STEP_FINISHES, VIOLATED_BEFORE_MANUAL
 from paxos.variants import VARIANTS
 from tests.support.core.sandbox_recipes import APPLE, MANY, PEAR, fork, recipe
 from tests.support.thorough import THOROUGH, if_thorough
