@@ -37,6 +37,7 @@ from paxos.multi_protocol.recorder import recovered_event
 from paxos.multi_protocol.records import recover
 from paxos.multi_protocol.replica import Replica
 from paxos.protocol import node_name
+from paxos.protocols import ProtocolName
 from paxos.storage import Recovered, Storage
 
 _GOAWAY_S: Final = 0.1
@@ -136,7 +137,7 @@ class MultiNode(BaseNode):
                 "members": [node_name(member) for member in config.members],
                 "settings": asdict(replica.context.settings),
                 "variant": config.unsafe_variant or None,
-                "protocol": "multi",
+                "protocol": ProtocolName.MULTI.value,
                 "disk": replica.context.disk,
                 **replica.context.limits.event_fields(),
             }

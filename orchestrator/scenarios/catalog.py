@@ -19,6 +19,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import PROJECT
 from orchestrator.utils.text_io import read_text
+from paxos.protocols import ProtocolName
 
 FOLDER: Final = PROJECT / "scenarios"
 BROKEN: Final = FOLDER / "broken"
@@ -86,10 +87,12 @@ def print_scenarios(*, as_json: bool, _brief: bool = False) -> None:
     """
     entries = [_entry(FOLDER / f"{name}.yaml") for name in scenario_names()]
     entries += map(_entry, FOLDER.glob(f"{DISJOINT_QUORUMS}.yaml"))
-    multi = [_entry(path) | {"protocol": "multi"} for path in multi_paths().values()]
+    multi = [
+        _entry(path) | {"protocol": ProtocolName.MULTI.value} for path in multi_paths().values()
+    ]
     entries += [_entry(BROKEN / f"{name}.yaml") for name in broken_names()]
     broken_multi = [
-        _entry(BROKEN_MULTI / f"{name}.yaml") | {"protocol": "multi"}
+        _entry(BROKEN_MULTI / f"{name}.yaml") | {"protocol": ProtocolName.MULTI.value}
         for name in broken_multi_names()
     ]
     if as_json:

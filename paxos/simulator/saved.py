@@ -10,6 +10,7 @@ from paxos.scenario.steps import write_step
 from paxos.simulator.fuzz import Outcome
 from paxos.simulator.implementation import Implementation
 from paxos.simulator.seed_loop import LIVENESS
+from paxos.worlds import WorldName
 
 
 def as_scenario(outcome: Outcome, implementation: Implementation) -> dict[str, Any]:
@@ -26,7 +27,7 @@ def as_scenario(outcome: Outcome, implementation: Implementation) -> dict[str, A
         "version": VERSION,
         "title": f"{subject} {failure} (found by the fuzzer with seed {plan.seed})",
         "predict": "Which event is the first that should not happen?",
-        "world": "sim",
+        "world": WorldName.SIM.value,
         "seed": plan.seed,
         "nodes": plan.node_count,
         **sizes_field(implementation.roles.quorums),

@@ -232,7 +232,7 @@ def _as_json(explored: Explored, options: MultiExploreOptions) -> dict[str, Any]
     model = explored.model
     progress = explored.progress
     return {
-        "protocol": "multi",
+        "protocol": ProtocolName.MULTI.value,
         "model": model.name,
         "bounds": model.bounds,
         "ballots": model.ballots,

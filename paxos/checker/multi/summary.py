@@ -8,6 +8,7 @@ from paxos.checker.multi.operations import Conflict
 from paxos.checker.rules.findings import Violation
 from paxos.events.multi.slots import slot_name
 from paxos.events.rules import rule_label
+from paxos.protocols import ProtocolName
 
 ANOMALIES: Final = (
     "two values chosen",
@@ -110,7 +111,7 @@ class Summary:
     def as_json(self) -> dict[str, Any]:
         """Return the fields that only the ``verdict.json`` of a Multi-Paxos run has."""
         return {
-            "protocol": "multi",
+            "protocol": ProtocolName.MULTI.value,
             **({"headline": self.headline, "anomaly": self.anomaly} if self.headline else {}),
             "slot_count": self.slot_count,
             "operation_count": self.operation_count,

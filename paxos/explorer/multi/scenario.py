@@ -13,6 +13,7 @@ from paxos.multi_protocol import effects, messages
 from paxos.multi_protocol.records import ORIGINAL_DISK, Checkpoint
 from paxos.multi_protocol.replica import Replica
 from paxos.protocol import NodeId, node_name
+from paxos.protocols import ProtocolName
 
 
 class Script:
@@ -41,7 +42,7 @@ class Script:
 
     def scenario(self, title: str, variant: str | None) -> dict[str, Any]:
         """Return the scenario in the form in which it is saved."""
-        data: dict[str, Any] = {"version": 1, "protocol": "multi", "title": title}
+        data: dict[str, Any] = {"version": 1, "protocol": ProtocolName.MULTI.value, "title": title}
         data |= {"variant": variant} if variant else {}
         data |= {"settings": dict(self._model.settings)} if self._model.settings else {}
         return data | {

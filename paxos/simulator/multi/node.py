@@ -21,6 +21,7 @@ from paxos.multi_protocol.messages import KINDS
 from paxos.multi_protocol.records import Checkpoint, recover
 from paxos.multi_protocol.replica import Replica
 from paxos.protocol import NodeId, node_name
+from paxos.protocols import ProtocolName
 from paxos.simulator.disk import CLUSTER
 from paxos.simulator.multi.audit import Audit
 from paxos.simulator.multi.disk import MultiDisk
@@ -482,7 +483,7 @@ class MultiNode(Node):
                 "members": [node_name(member) for member in world.members],
                 "settings": asdict(world.replica_settings),
                 "variant": world.variant,
-                "protocol": "multi",
+                "protocol": ProtocolName.MULTI.value,
                 "disk": recovered.disk,
                 **world.limits.event_fields(),
             }
