@@ -1,10 +1,11 @@
 """Read-only access to the nodes of an existing cluster, whether they are running or not."""
 
 import contextlib
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, Final
 
+from orchestrator.admin.clients.replies import LookReply
 from orchestrator.admin.discovery import FoundCluster
 from orchestrator.backends.base import Endpoints
 from orchestrator.backends.local.cluster import LocalCluster
@@ -25,14 +26,14 @@ IN_A_RUN: Final = "in a run"
 
 
 def local_nodes(
-    paths: LabPaths, cluster: FoundCluster, inside: Mapping[str, Any] | None = None
+    paths: LabPaths, cluster: FoundCluster, inside: LookReply | None = None
 ) -> LocalCluster:
     """Return a local cluster that was found, for inspection.
 
     Args:
         inside: the daemon's reply to ``look``, which has the addresses of running nodes.
     """
-    addresses = (inside or {}).get("endpoints", {})
+    addresses = inside.get("endpoints", {}) if inside else {}
     endpoints = {node: Endpoints(**ports) for node, ports in addresses.items()}
     return LocalCluster(paths, cluster.spec, endpoints=endpoints)
 

@@ -4,12 +4,13 @@ import contextlib
 import shlex
 import sys
 import threading
-from collections.abc import Callable, Iterable, Iterator, Mapping
-from typing import Any, Final
+from collections.abc import Callable, Iterable, Iterator
+from typing import Final
 
 import click
 
 from orchestrator.admin.clients.http_client import LiveClient
+from orchestrator.admin.clients.replies import EndReply, RefusalReply
 from orchestrator.admin.current import (
     borrowed_error,
     mark_borrowed,
@@ -55,56 +56,62 @@ def end(
 
 
 def _report_end(
-    paths: LabPaths, run_owner: LiveClient, ended: Mapping[str, Any], *, aside: bool
+    paths: LabPaths, run_owner: LiveClient, ended: EndReply | RefusalReply, *, aside: bool
 ) -> int:
     """Print the reply to ``live/end``, and return or raise as :func:`end` does."""
-    if not ended["ok"] and "run" in ended:
-        # A refusal has the key "run" only if the run is still going.
-        raise LabError(
-            "another command is ending the live run, or too many commands are queued; "
-            "try again soon"
-        )
+    if not ended["ok"]:
+        if "run" in ended:
+            raise LabError(
+                "another command is ending the live run, or too many commands are queued; "
+                "try again soon"
+            )
+        print_paragraphs(as_seen_here(paths, run_owner, ended["sentence"]), aside=aside)
+        return 2
     headline = ended.get("headline", "")
     if headline:
         # Not through print_paragraphs(), which would rewrite a value that looks like a command.
         click.echo("\n".join(wrapped(headline, text_width())), err=aside)
-    rest = {"sentence": ended["sentence"].removeprefix(headline).lstrip()}
+    rest = ended["sentence"].removeprefix(headline).lstrip()
     print_paragraphs(as_seen_here(paths, run_owner, rest), aside=aside)
     if "warning" in ended:
         print_paragraphs(ended["warning"], aside=aside)
-    code = int(ended.get("exit_code", 2))
+    code = ended.get("exit_code", 2)
     parts = ended.get("parts", [])
     for part in parts if len(parts) > 1 else ():
         label = PartSafety(part["run"], part["verdict"], part["exit_code"]).label
         click.echo(f"  {label:<8}  {LabPaths.shown(paths.logs / part['run'])}", err=aside)
     worst = [
         part["run"]
-        for part in parts or [{"run": run_owner.run, "exit_code": code}]
+        for part in parts
         if part["exit_code"] == code
         and part.get("headline", "") == headline
         and not (code == 3 and part.get("is_empty"))
     ]
+    if not parts:
+        worst = [run_owner.run]
     if code in {1, 3} and worst:
         folder = shlex.quote(LabPaths.shown(paths.logs / worst[0]))
         print_paragraphs(f"For details, run `paxos-lab check {folder}`.", aside=aside)
     return 0 if code == 3 and "log_failure" not in ended else code
 
 
-def _is_uneventful(ended: Mapping[str, Any]) -> bool:
+def _is_uneventful(ended: EndReply | RefusalReply) -> bool:
     """Return whether a run has ended without an error, and each part passed or was empty."""
     if not ended["ok"] or "warning" in ended or not ended.get("is_undone", True):
         return False
+    if not (parts := ended.get("parts")):
+        return ended.get("exit_code") == 0
     # An empty part has the verdict `unknown`, and so exit code 3.
     return all(
-        part.get("exit_code") == (3 if part.get("is_empty") else 0) and "note" not in part
-        for part in ended.get("parts") or [ended]
+        part["exit_code"] == (3 if part.get("is_empty") else 0) and "note" not in part
+        for part in parts
     )
 
 
-def as_seen_here(paths: LabPaths, run_owner: LiveClient, ended: Mapping[str, Any]) -> str:
+def as_seen_here(paths: LabPaths, run_owner: LiveClient, message: str) -> str:
     """Return the message about a run's end, with its directory relative to the current one."""
     folder = LabPaths.shown(paths.logs / run_owner.run)
-    return str(ended["sentence"]).replace(f" logs/{run_owner.run}", f" {folder}")
+    return message.replace(f" logs/{run_owner.run}", f" {folder}")
 
 
 @contextlib.contextmanager
@@ -148,7 +155,8 @@ def borrowed(
     faults_of_node = f"{but_for} is down", f"{but_for} has no container"
     for daemon in daemons:
         # A run that has lost the Docker engine cannot list its faults, and must still be ended.
-        reported_faults = daemon.ask("/terminal/look").get("standing", ())
+        reply = daemon.try_look()
+        reported_faults = reply.get("standing", []) if reply["ok"] else []
         active_faults = [fault for fault in reported_faults if not fault.startswith(faults_of_node)]
         if active_faults:
             _confirm_undo(daemon, active_faults)
@@ -199,7 +207,7 @@ def _restart_daemon(paths: LabPaths, spec: ClusterSpec) -> None:
 
 def end_with_progress(
     run_owner: LiveClient, *, stop_nodes: bool = False, is_quiet: bool = False
-) -> dict[str, Any]:
+) -> EndReply | RefusalReply:
     """End the run, however long its check takes, and return the reply.
 
     With ``is_quiet``, progress appears only on a terminal, where it is erased afterwards.
@@ -222,6 +230,6 @@ def end_with_progress(
     with showing_progress(heading, spinner_only=is_quiet) as show:
         threading.Thread(target=follow, args=(show,), name="progress", daemon=True).start()
         try:
-            return run_owner.ask("/live/end", {"stop_nodes": stop_nodes})
+            return run_owner.end(stop_nodes=stop_nodes)
         finally:
             ended.set()

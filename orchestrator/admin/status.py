@@ -10,7 +10,6 @@ from rich.text import Text
 
 from node.state.inspection import Survey, survey
 from node.wire import control_pb2
-from orchestrator.admin.clients.http_client import LiveClient
 from orchestrator.admin.discovery import FoundCluster
 from orchestrator.admin.inspector import (
     IN_A_RUN,
@@ -70,7 +69,13 @@ def read_status(paths: LabPaths, found_cluster: FoundCluster) -> dict[str, Any]:
         if found_cluster.world != WorldName.DOCKER:
             return _local_status(paths, found_cluster)
         return _docker_status(paths, found_cluster) | _code_warning(found_cluster)
-    reply = _query_live_run(found_cluster.daemon)
+    reply = found_cluster.daemon.try_look()
+    if not reply["ok"]:
+        if found_cluster.world != WorldName.DOCKER:
+            raise LabError(reply["sentence"])
+        # Containers can be inspected without the daemon's help.
+        unknown_faults = {"run": found_cluster.daemon.run, "standing": []}
+        return {**_docker_status(paths, found_cluster), **unknown_faults}
     live = {"run": reply.get("run", found_cluster.daemon.run), "standing": reply["standing"]}
     live |= {key: reply[key] for key in ("log_failure", "warning") if key in reply}
     if found_cluster.world == WorldName.DOCKER:
@@ -95,14 +100,6 @@ def _code_warning(cluster: FoundCluster) -> dict[str, str]:
     # A scenario's containers cannot be updated, and are removed when it ends.
     warning = "" if cluster.scenario else containers_warning(cluster.spec)
     return {"warning": warning} if warning else {}
-
-
-def _query_live_run(daemon: LiveClient) -> dict[str, Any]:
-    """Ask a live run about its nodes and faults. Containers can be inspected without its help."""
-    reply = daemon.ask("/terminal/look")
-    if not reply["ok"] and daemon.world != WorldName.DOCKER:
-        raise LabError(reply["sentence"])
-    return reply if reply["ok"] else {"standing": []}
 
 
 def _local_status(paths: LabPaths, cluster: FoundCluster) -> dict[str, Any]:

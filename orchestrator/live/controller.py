@@ -18,6 +18,16 @@ from contextlib import nullcontext, suppress
 from dataclasses import dataclass, field
 from typing import Any, Final, Protocol
 
+from orchestrator.admin.clients.replies import (
+    BeginReply,
+    CommandReply,
+    EndNotice,
+    EndReply,
+    LiveState,
+    Phase,
+    PlainReply,
+    RunState,
+)
 from orchestrator.live.bells import Bells
 from orchestrator.live.choice import Choice, read_choice
 from orchestrator.live.offer import Offer
@@ -35,6 +45,7 @@ NO_RUN: Final = "No live run is active: start one first."
 _MAX_QUEUED_JOBS: Final = 16
 _POLL_EVERY_S: Final = 1.0
 _CLOSING: Final = "The server is shutting down."
+_NO_OFFER: Final = Offer(available=False, why=NO_RUN)
 
 
 @dataclass(slots=True)
@@ -52,7 +63,7 @@ class Live:
     feed: Feed
     verdict: LiveVerdict | None = None
     progress: str = ""
-    ended: dict[str, Any] | None = None
+    ended: EndReply | EndNotice | None = None
 
 
 class ActiveRun(Protocol):
@@ -60,7 +71,7 @@ class ActiveRun(Protocol):
 
     live: Live
 
-    def state(self) -> dict[str, Any]:
+    def state(self) -> RunState:
         """Return the fields of ``live.json`` that describe this run."""
 
     def command(self, data: Mapping[str, Any]) -> str:
@@ -76,20 +87,15 @@ class ActiveRun(Protocol):
     def stop_nodes_at_end(self) -> None:
         """Make :meth:`end` stop the nodes, even containers that would outlive the run."""
 
-    def end(self) -> dict[str, Any]:
-        """Undo every fault, and write the run directory.
-
-        Returns:
-            ``run``, ``verdict``, ``sentence``, and ``is_undone``, which is true if no fault
-            remains on the containers, networks or disks that are kept after the run.
-        """
+    def end(self) -> EndReply:
+        """Undo every fault, and write the run directory."""
 
 
 @dataclass(slots=True)
-class _Job:
-    do: Callable[[], dict[str, Any]]
+class _Job[T]:
+    do: Callable[[], T]
     ends_run: bool = False
-    answer: Future[dict[str, Any]] = field(default_factory=Future)
+    answer: Future[T] = field(default_factory=Future)
 
 
 class LiveController:
@@ -105,14 +111,14 @@ class LiveController:
     ) -> None:
         self._begin_run = begin
         self._variant_names = variant_names
-        self._jobs: queue.Queue[_Job | None] = queue.Queue(_MAX_QUEUED_JOBS)
+        self._jobs: queue.Queue[_Job[Any] | None] = queue.Queue(_MAX_QUEUED_JOBS)
         self._active: ActiveRun | None = None
-        self._state: dict[str, Any] = {}
-        self._phase = "none"
+        self._state: RunState = _NO_OFFER.as_state()
+        self._phase: Phase = "none"
         self._closing = False
         self._is_poll_queued = False
         # The reply to every `end` that arrives too late to be carried out. No client can cancel it.
-        self._last_result: Future[dict[str, Any]] = Future()
+        self._last_result: Future[PlainReply] = Future()
         self._last_result.set_running_or_notify_cancel()
         self.bells = Bells()
         self.live: Live | None = None
@@ -120,24 +126,26 @@ class LiveController:
 
     # --- called on server threads -------------------------------------------
 
-    def state(self) -> dict[str, Any]:
+    def state(self) -> LiveState:
         """Return the content of ``live.json``."""
         if self._phase != "none" and self.live is not None and self.live.ended is None:
             return self.state_of(self.live)
-        return Offer(available=False, why=NO_RUN).as_state(self._phase)
+        return _NO_OFFER.as_state(self._phase)
 
-    def state_of(self, live: Live) -> dict[str, Any]:
+    def state_of(self, live: Live) -> LiveState:
         """Return the content of ``live.json`` for an active run, without blocking."""
+        state = self._state.copy()
+        if progress := live.progress:
+            state |= {"why": progress, "progress": progress}
         return {
-            **self._state,
-            **({"why": live.progress, "progress": live.progress} if live.progress else {}),
+            **state,
             "run": live.run if live.ended is None else None,
             "state": self._phase if live is self.live else "none",
             "line_count": live.feed.count,
             "epoch": live.feed.epoch,
         }
 
-    def ask(self, verb: str, data: Mapping[str, Any]) -> Future[dict[str, Any]]:
+    def ask(self, verb: str, data: Mapping[str, Any]) -> Future[PlainReply]:
         """Queue ``begin``, ``commands`` or ``end`` for the controller thread.
 
         Returns:
@@ -146,7 +154,7 @@ class LiveController:
         Raises:
             Refusal: the queue is full, or the server is shutting down.
         """
-        do = {
+        do: dict[str, Callable[[], PlainReply]] = {
             "begin": lambda: self._begin(data),
             "commands": lambda: self.command(data),
             "end": lambda: self._end(stop_nodes=data.get("stop_nodes") is True),
@@ -155,10 +163,10 @@ class LiveController:
             return self._last_result
         return self._queue(_Job(do[verb], ends_run=verb == "end"))
 
-    def do(self, work: Callable[[], dict[str, Any]]) -> Future[dict[str, Any]]:
+    def do[T](self, work: Callable[[], T]) -> Future[T]:
         """Queue any work that needs an active run. Otherwise like :meth:`ask`."""
 
-        def with_run() -> dict[str, Any]:
+        def with_run() -> T:
             self._require_run()
             return work()
 
@@ -167,10 +175,9 @@ class LiveController:
     def poll_soon(self) -> None:
         """Queue a poll of the active run, unless one is waiting already."""
 
-        def poll() -> dict[str, Any]:
+        def poll() -> None:
             self._is_poll_queued = False
             self._poll()
-            return {}
 
         if not self._is_poll_queued:
             self._is_poll_queued = True
@@ -179,7 +186,7 @@ class LiveController:
             except Refusal:
                 self._is_poll_queued = False
 
-    def _queue(self, job: _Job) -> Future[dict[str, Any]]:
+    def _queue[T](self, job: _Job[T]) -> Future[T]:
         if self._closing:
             raise Refusal(503, _CLOSING)
         try:
@@ -244,19 +251,19 @@ class LiveController:
             if self.live is not None:
                 self.live.feed.close()
 
-    def _answer_with_last_run(self, answer: Future[dict[str, Any]]) -> None:
+    def _answer_with_last_run(self, answer: Future[PlainReply]) -> None:
         ended = None if self.live is None else self.live.ended
         if ended is not None and "verdict" in ended:
             answer.set_result(ended)
         else:
             answer.set_exception(Refusal(503, _CLOSING))
 
-    def _carry_out(self, job: _Job) -> None:
+    def _carry_out(self, job: _Job[Any]) -> None:
         # A signal that arrives while the run is ending must not discard the run's result.
         with undisturbed() if job.ends_run else nullcontext():
             self._answer(job)
 
-    def _answer(self, job: _Job) -> None:
+    def _answer(self, job: _Job[Any]) -> None:
         if not job.answer.set_running_or_notify_cancel():
             return
         try:
@@ -272,7 +279,7 @@ class LiveController:
         else:
             job.answer.set_result(answer)
 
-    def _begin(self, data: Mapping[str, Any]) -> dict[str, Any]:
+    def _begin(self, data: Mapping[str, Any]) -> BeginReply:
         if self._active is not None:
             raise Refusal(
                 409, f"The live run {self._active.live.run} is already active: attach to it."
@@ -294,7 +301,7 @@ class LiveController:
         result = f"The live run {self.live.run} has started."
         return {"sentence": result, "run": self.live.run, "live": self.state()}
 
-    def command(self, data: Mapping[str, Any]) -> dict[str, Any]:
+    def command(self, data: Mapping[str, Any]) -> CommandReply:
         """Carry out one step, and notify all event streams."""
         active = self._require_run()
         try:
@@ -318,7 +325,7 @@ class LiveController:
             raise Refusal(409, NO_RUN)
         return self._active
 
-    def _end(self, *, stop_nodes: bool = False) -> dict[str, Any]:
+    def _end(self, *, stop_nodes: bool = False) -> EndReply:
         active = self._require_run()
         if stop_nodes:
             active.stop_nodes_at_end()
@@ -327,13 +334,13 @@ class LiveController:
         with undisturbed():
             return self._end_of(active)
 
-    def _end_of(self, active: ActiveRun) -> dict[str, Any]:
+    def _end_of(self, active: ActiveRun) -> EndReply:
         self.live = active.live
         self._set_phase("ending")
         # Detach the run first, so that it is over even if collecting it fails.
         self._active = None
         run = active.live.run
-        result: dict[str, Any] = {"run": run, "sentence": "The run was aborted."}
+        result: EndReply | EndNotice = {"run": run, "sentence": "The run was aborted."}
         try:
             result = active.end()
         except LabError as error:
@@ -357,6 +364,6 @@ class LiveController:
         except Exception:  # Top-level handler: the controller keeps running.
             traceback.print_exc(file=sys.stderr)
 
-    def _set_phase(self, phase: str) -> None:
+    def _set_phase(self, phase: Phase) -> None:
         self._phase = phase
         self.bells.ring()

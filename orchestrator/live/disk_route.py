@@ -4,6 +4,7 @@ import threading
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Final
 
+from orchestrator.admin.clients.replies import DiskReply
 from orchestrator.live.refusal import Refusal, sentence
 from orchestrator.utils.errors import LabError
 
@@ -17,7 +18,7 @@ _LOCK_TIMEOUT_S: Final = 10
 _READ_LOCK: Final = threading.Lock()
 
 
-def read_live_disk(disks: Disks, data: Mapping[str, Any]) -> dict[str, Any]:
+def read_live_disk(disks: Disks, data: Mapping[str, Any]) -> DiskReply:
     """Return one page of records. Page 0 has the newest.
 
     Raises:

@@ -9,9 +9,10 @@ import sys
 import traceback
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Final
 
 from node.wire.control_pb2 import InfoReply
+from orchestrator.admin.clients.replies import EndReply, PartOutcome
 from orchestrator.backends.base import Cluster, Condition, Follower
 from orchestrator.backends.disk_guard import OutdatedDiskError
 from orchestrator.backends.readiness import running
@@ -22,7 +23,7 @@ from orchestrator.harness.recording import Recording
 from orchestrator.live.commands import Situation
 from orchestrator.live.recording.closer import NO_SPACE
 from orchestrator.live.recording.fault_record import KEEPS_DOWN
-from orchestrator.live.recording.outcomes import Outcome, outcome_of, summary, unwritten
+from orchestrator.live.recording.outcomes import outcome_of, summary, unwritten
 from orchestrator.live.recording.recorder import Recorder
 from orchestrator.live.scenario_export import write_scenario
 from orchestrator.results.writer import collect
@@ -97,7 +98,7 @@ class Ending:
         """Shut down the running nodes, and read their logs to the end."""
         at_once(self._stop, self._cluster.membership.present)
 
-    def save(self, paths: LabPaths, report: Callable[[str], None]) -> dict[str, Any]:
+    def save(self, paths: LabPaths, report: Callable[[str], None]) -> EndReply:
         """Close and check the log, and return the result. ``report`` gets progress messages."""
         if self._recorder.is_short:
             return self._result([self._collect(paths, report)])
@@ -128,7 +129,7 @@ class Ending:
             # The reconciler has reported that the engine does not answer.
             return False
 
-    def _collect(self, paths: LabPaths, report: Callable[[str], None]) -> Outcome:
+    def _collect(self, paths: LabPaths, report: Callable[[str], None]) -> PartOutcome:
         """Write the directory of a short run, in the same way as a scenario's."""
         record = self._record
         part = self._recorder.part
@@ -166,7 +167,7 @@ class Ending:
             outcome["note"] = "the disk is full, so its scenario.yaml may be incomplete"
         return outcome
 
-    def _result(self, outcomes: Sequence[Outcome]) -> dict[str, Any]:
+    def _result(self, outcomes: Sequence[PartOutcome]) -> EndReply:
         subject = subject_of(self._record.scenario.variant, self._recorder.classes)
         result = summary(self._recorder.part.folder, outcomes, subject)
         failure = self._record.failure

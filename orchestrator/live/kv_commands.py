@@ -4,8 +4,9 @@ import contextlib
 import time
 from collections.abc import Sequence
 from dataclasses import replace
-from typing import Any, Final
+from typing import Final, cast
 
+from orchestrator.admin.clients.replies import KvReplyFields, MultiAnswer
 from orchestrator.backends.membership import Membership, voters_sentence
 from orchestrator.backends.multi.client import replica_state
 from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent, at_once
@@ -32,45 +33,54 @@ _ECHO_LENGTH: Final = 80
 """How much of a written value the confirmation repeats. A value that was read is shown in full."""
 
 
-def answer_of(operation: KvOperation) -> dict[str, Any]:
+def answer_of(operation: KvOperation) -> MultiAnswer:
     """Return the result of a finished request or workload, with a sentence and an exit code."""
     request = operation.request
     reply = operation.reply
     assert reply is not None, "the request must have completed"
     code = 1 if reply.status == "mismatch" else _EXIT_CODES[reply.outcome]
-    common_fields = {"name": operation.name, "exit_code": code}
     if request is None:
         took_s = (operation.latency_ms or 0) / 1000
         count = sum(operation.outcomes.values())
         text = f"The workload sent {count:,} requests in {took_s:.1f} s: {reply.reason}."
-        return common_fields | {
+        return {
+            "name": operation.name,
+            "exit_code": code,
             "outcome": reply.outcome,
             "outcomes": operation.outcomes,
             "sentence": text,
         }
-    request_fields = {"op": request.op, "key": request.key, "node": operation.node}
-    return (
-        common_fields
-        | request_fields
-        | reply.as_json()
-        | {"sentence": _describe(request, reply, operation.node)}
-    )
+    return {
+        "name": operation.name,
+        "exit_code": code,
+        "op": request.op,
+        "key": request.key,
+        "node": operation.node,
+        "outcome": reply.outcome,
+        # mypy wants an unpacked dict to have every optional key.
+        **cast("KvReplyFields", reply.as_json()),  # type: ignore[typeddict-item]
+        "sentence": _describe(request, reply, operation.node),
+    }
 
 
 def answer_of_change(
     operation: KvOperation, change: ChangeVoters, membership: Membership
-) -> dict[str, Any]:
+) -> MultiAnswer:
     """Return the result of a finished ``add`` or ``remove``."""
     outcome = operation.outcome
-    answer = {"name": operation.name, "exit_code": _CHANGE_EXIT_CODES[outcome], "outcome": outcome}
+    code = _CHANGE_EXIT_CODES[outcome]
     reason = operation.reason and sentence(operation.reason[0].upper() + operation.reason[1:])
-    if outcome != "ok":
-        return answer | {"sentence": reason}
-    if change.at:
-        return answer | {"sentence": f"{sent_sentence(change)} {reason}".rstrip()}
-    voters = [node for node in membership.members if node not in membership.spares]
-    text = f"{voters_sentence(membership.members, membership.spares)} {reason}".rstrip()
-    return answer | {"voters": voters, "spares": list(membership.spares), "sentence": text}
+    if outcome != "ok" or change.at:
+        text = f"{sent_sentence(change)} {reason}".rstrip() if outcome == "ok" else reason
+        return {"name": operation.name, "exit_code": code, "outcome": outcome, "sentence": text}
+    return {
+        "name": operation.name,
+        "exit_code": code,
+        "outcome": outcome,
+        "voters": [node for node in membership.members if node not in membership.spares],
+        "spares": list(membership.spares),
+        "sentence": f"{voters_sentence(membership.members, membership.spares)} {reason}".rstrip(),
+    }
 
 
 def sent_sentence(change: ChangeVoters) -> str:
@@ -80,7 +90,7 @@ def sent_sentence(change: ChangeVoters) -> str:
 
 def answer_of_replacement(
     operation: KvOperation, kept: str | None, *, is_spare: bool
-) -> dict[str, Any]:
+) -> MultiAnswer:
     """Return the result of a finished replacement.
 
     Args:
@@ -100,8 +110,14 @@ def answer_of_replacement(
         text = (
             f"The replacement failed: {sentence(operation.reason)}" if outcome == "failed" else text
         )
-    common_fields = {"name": operation.name, "exit_code": _EXIT_CODES[outcome], "outcome": outcome}
-    return common_fields | {"node": node, "old_disk": kept or None, "sentence": text}
+    return {
+        "name": operation.name,
+        "exit_code": _EXIT_CODES[outcome],
+        "outcome": outcome,
+        "node": node,
+        "old_disk": kept or None,
+        "sentence": text,
+    }
 
 
 def _describe(request: KvRequest, reply: KvReply, node: str) -> str:

@@ -52,7 +52,7 @@ def _leader_name(backend: Backend) -> str:
     return leader
 
 
-def retry_until_leader(send: Callable[[], dict[str, Any]]) -> dict[str, Any]:
+def retry_until_leader[T](send: Callable[[], T]) -> T:
     """Send a command, and repeat it for a limited time while it is refused for lack of a leader.
 
     The controller is free between the attempts, so another terminal can cause an election.

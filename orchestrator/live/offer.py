@@ -8,8 +8,9 @@ disks.
 
 import contextlib
 from dataclasses import dataclass, field
-from typing import Any, Final
+from typing import Final
 
+from orchestrator.admin.clients.replies import LiveState, Phase
 from orchestrator.admin.discovery import FoundCluster, list_clusters, usable_containers
 from orchestrator.admin.spec_wording import describe_cluster
 from orchestrator.backends.docker.probe import engine_answers, engine_problem
@@ -49,9 +50,9 @@ class Offer:
     protocol: ProtocolName = field(default=ProtocolName.SINGLE, kw_only=True)
     has_choice: bool = field(default=False, kw_only=True)
 
-    def as_state(self, phase: str = "none") -> dict[str, Any]:
+    def as_state(self, phase: Phase = "none") -> LiveState:
         """Return the content of ``live.json`` while no run is active."""
-        return {
+        state: LiveState = {
             "v": 1,
             "available": self.available,
             "why": self.why,
@@ -67,9 +68,12 @@ class Offer:
             "paused": [],
             "faults": [],
             "commands": [],
-            **protocol_info(self.protocol).json_fields,
-            **({"has_choice": True} if self.has_choice else {}),
         }
+        if protocol := protocol_info(self.protocol).json_fields.get("protocol"):
+            state["protocol"] = protocol
+        if self.has_choice:
+            state["has_choice"] = True
+        return state
 
 
 class WantedCluster:

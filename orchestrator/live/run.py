@@ -14,8 +14,16 @@ import time
 import traceback
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import asdict, replace
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, cast
 
+from orchestrator.admin.clients.replies import (
+    CodeFields,
+    EndReply,
+    HeldFields,
+    LookReply,
+    RequestAnswer,
+    RunState,
+)
 from orchestrator.backends.base import Cluster, Condition, Follower
 from orchestrator.backends.disk_guard import OutdatedDiskError
 from orchestrator.backends.membership import NO_CONTAINER
@@ -83,7 +91,6 @@ from paxos.runner.errors import StepFailed
 from paxos.runner.multi.kv_operations import KvOperation
 from paxos.runner.multi.replace_procedure import NoQuorum
 from paxos.runner.multi.voters_procedure import ChangeRefused
-from paxos.runner.outcomes import ClientAnswer
 from paxos.runner.script import TimedCommand
 from paxos.scenario import model as do
 from paxos.scenario.multi.actions import (
@@ -145,7 +152,7 @@ class LiveRun:
         self._armed_to_crash: set[str] = set()
         self._changes: dict[str, ChangeVoters] = {}
         self._last_conditions: dict[str, Condition] = {}
-        self._last_description: dict[str, Any] = {}
+        self._last_description: RunState | None = None
         self._is_cluster_stopped = False
         self._has_used_first_instance = False
         self._stops_nodes = not cluster.outlives_run
@@ -294,14 +301,14 @@ class LiveRun:
 
     # --- called by the controller ---------------------------------------------
 
-    def state(self) -> dict[str, Any]:
+    def state(self) -> RunState:
         """Return the fields of ``live.json`` that describe this run."""
         with contextlib.suppress(LabError):
             self._conditions()
         self._last_description = self._describe()
-        return self._last_description | self._held_fields()
+        return {**self._last_description, **self._held_fields()}
 
-    def _describe(self) -> dict[str, Any]:
+    def _describe(self) -> RunState:
         """Return the fields of ``live.json`` that need no call to a node or to Docker."""
         conditions = self._last_conditions
         world = self._cluster.world
@@ -313,7 +320,8 @@ class LiveRun:
         )
         if self._classes:
             summary += f" They run {self._classes.name}."
-        return {
+        code_fields = cast("CodeFields", {**protocol.json_fields, **classes_field(self._classes)})
+        state: RunState = {
             "v": 1,
             "available": True,
             "why": self.recorder.log_failure or typed(" ".join([summary, *membership.sentences()])),
@@ -321,8 +329,8 @@ class LiveRun:
             "members": list(self._cluster.members),
             "instances": dict(self._situation.instances),
             "instance": self._situation.current or None,
-            **protocol.json_fields,
-            **classes_field(self._classes),
+            # mypy wants an unpacked dict to have every optional key.
+            **code_fields,  # type: ignore[typeddict-item]
             "down": [
                 n
                 for n in membership.members
@@ -338,12 +346,16 @@ class LiveRun:
             ],
             "commands": list(self._situation.verbs),
             "command_count": self.recorder.notes.command_count,
-            **self.recorder.state(),
-            **({"before": self._before} if self._before else {}),
-            **({"changes": self._change_results()} if self._changes else {}),
         }
+        if part := self.recorder.current_part():
+            state["part"] = part
+        if self._before:
+            state["before"] = self._before
+        if self._changes:
+            state["changes"] = self._change_results()
+        return state
 
-    def _change_results(self) -> dict[str, dict[str, Any] | None]:
+    def _change_results(self) -> dict[str, RequestAnswer | None]:
         """Return the result of each recent ``add`` or ``remove``, or ``None`` while it runs."""
         recent = list(self._changes)[-_SHOWN_CHANGE_COUNT:]
         return {
@@ -358,7 +370,7 @@ class LiveRun:
         nodes = self.recorder.faults.older_disks
         return older_disk_sentence(nodes) if nodes else ""
 
-    def _held_fields(self) -> dict[str, Any]:
+    def _held_fields(self) -> HeldFields:
         network = self._backend.manual_control if self._backend.manual else None
         if network is None:
             return {}
@@ -367,7 +379,7 @@ class LiveRun:
             for node, condition in self._last_conditions.items()
             if condition is Condition.RUNNING
         ]
-        return network.held_fields(up)
+        return cast("HeldFields", network.held_fields(up))
 
     def command(self, data: Mapping[str, Any]) -> str:
         """Carry out one step, and return a sentence that describes what was done."""
@@ -448,7 +460,7 @@ class LiveRun:
         """Make :meth:`end` stop the nodes, even containers that would outlive the run."""
         self._stops_nodes = True
 
-    def end(self) -> dict[str, Any]:
+    def end(self) -> EndReply:
         """Undo every fault, and write the run directory."""
         with undisturbed(), self._open:
             self._report_progress("Undoing all faults and collecting each node's last events.")
@@ -471,7 +483,7 @@ class LiveRun:
 
     # --- called for the CLI ---------------------------------------------------
 
-    def inside(self) -> dict[str, Any]:
+    def inside(self) -> LookReply:
         """Return each node's condition and exit code, and a description of each active fault."""
         conditions = self._conditions()
         if self._changes and self._replacing is not None:
@@ -491,8 +503,9 @@ class LiveRun:
             if any(initial.get(name) != value for initial in self._record.settings.values())
         ]
         local_nodes = self._cluster.members if self._cluster.world == WorldName.LOCAL else ()
-        return {
-            **({"log_failure": failure} if (failure := self.recorder.log_failure) else {}),
+        reply: LookReply = {
+            "sentence": "",
+            "run": self.live.run,
             "conditions": conditions,
             "exit_codes": {node: exit_.code for node, exit_ in exits.items() if exit_},
             "endpoints": {node: asdict(self._cluster.endpoints(node)) for node in local_nodes},
@@ -509,6 +522,9 @@ class LiveRun:
                 *changed,
             ],
         }
+        if failure := self.recorder.log_failure:
+            reply["log_failure"] = failure
+        return reply
 
     @property
     def last_request_name(self) -> str:
@@ -522,7 +538,7 @@ class LiveRun:
         rules = self._situation.rules
         return rules[-1].name if rules else ""
 
-    def answer_to(self, name: str) -> dict[str, Any]:
+    def answer_to(self, name: str) -> RequestAnswer:
         """Return the reply to a client request that has completed."""
         request = self._record.operations.named(name)
         assert request.outcome, f"the request {name!r} must have completed"
@@ -537,19 +553,21 @@ class LiveRun:
             return answer_of(request)
         if self._classes and request.outcome == "unknown":
             self.class_errors.wait(_NOTICE_TIMEOUT_S)
-        answer = ClientAnswer(
-            request.outcome,
-            request.reply_value,
-            request.yours,
-            request.reason,
-            details=request.details,
-        )
         return {
             "name": name,
             "wanted": request.value,
             "instance": request.instance,
-            **asdict(answer),
+            "outcome": request.outcome,
+            "value": request.reply_value,
+            "yours": request.yours,
+            "reason": request.reason,
         }
+
+    def details_of(self, name: str) -> Mapping[str, Any]:
+        """Return the facts behind the ``reason`` of a proposal that has completed."""
+        request = self._record.operations.named(name)
+        assert not isinstance(request, KvOperation), f"the request {name!r} must be a proposal"
+        return request.details
 
     @property
     def manual(self) -> bool:

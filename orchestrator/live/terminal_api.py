@@ -16,6 +16,17 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
 from orchestrator.admin.clients.http_client import LiveClient
+from orchestrator.admin.clients.replies import (
+    CommandReply,
+    DiskReply,
+    EndReply,
+    LookReply,
+    PlainReply,
+    ProposalAnswer,
+    RunState,
+    StepReply,
+    WarningField,
+)
 from orchestrator.admin.live_client import noted
 from orchestrator.backends.node_code import current_code, outdated_warning
 from orchestrator.backends.spec import ClusterSpec, code_of
@@ -45,8 +56,6 @@ from paxos.worlds import WorldName
 if TYPE_CHECKING:
     from orchestrator.admin.records.disks import Disks
     from orchestrator.live.run import LiveRun
-
-Answer = dict[str, Any]
 
 _EXIT_CODES: Final = {"ok": 0, "failed": 1, "unknown": 3}
 _RETRY_NOTE: Final = (
@@ -92,7 +101,7 @@ class Daemon:
         self._owner_pid = owner_pid
         self._is_cluster_stopped = False
         self._check_code: Callable[[], str] = lambda: ""
-        self._code_warning: Answer = {}
+        self._code_warning: WarningField = {}
         self._next_code_check_s = 0.0
         self._earlier_instance = 0
 
@@ -125,9 +134,9 @@ class Daemon:
             raise
         return self
 
-    def state(self) -> Answer:
+    def state(self) -> RunState:
         """Return the fields of ``live.json`` that describe this run."""
-        state = self._run.state() | self._code_warning
+        state: RunState = {**self._run.state(), **self._code_warning}
         if state["stops_nodes"] and not self.spec.is_throwaway:
             up = ClusterHints(self.spec.world, self.spec.node_count, self.spec.protocol).up
             state["restart_hint"] = f"To start them again with their data, run `{command(up)}`."
@@ -158,19 +167,21 @@ class Daemon:
         """Make :meth:`end` stop the nodes, even containers that would outlive the run."""
         self._run.stop_nodes_at_end()
 
-    def end(self) -> Answer:
+    def end(self) -> EndReply:
         """Undo every fault, and write the run directory."""
         self._exit_with_run()
         self._run._is_cluster_stopped = self._is_cluster_stopped
         with self._discovery_stack:
             ended = self._run.end()
         classes = self.spec.classes
-        is_empty = all(part.get("is_empty") for part in ended.get("parts", ()))
+        is_empty = all(part.get("is_empty") for part in ended["parts"])
         if classes and not is_empty and is_edited(classes):
             ended["sentence"] += f" The nodes ran an earlier version of {classes.name}."
         if errors := self._run.class_errors.describe():
-            return ended | {"warning": f"During this run, {errors}.", "exit_code": 1}
-        return ended | (self._warning_about_code() if ended["exit_code"] == 1 else {})
+            ended |= {"warning": f"During this run, {errors}.", "exit_code": 1}
+        elif ended["exit_code"] == 1 and (warning := self._warning_about_code()):
+            ended["warning"] = warning
+        return ended
 
     def _exit_with_run(self) -> None:
         if not self._is_of_web_ui:
@@ -178,7 +189,7 @@ class Daemon:
 
     # --- called on server threads ---------------------------------------------
 
-    def handlers(self) -> dict[str, Callable[[Mapping[str, Any]], Answer]]:
+    def handlers(self) -> dict[str, Callable[[Mapping[str, Any]], PlainReply]]:
         """Return the handlers of the POSTs that run on server threads, by path."""
         return {
             "/live/disk": self._read_disk,
@@ -192,29 +203,29 @@ class Daemon:
         self._is_cluster_stopped = True
         self.controller.stop()
 
-    def _read_disk(self, data: Mapping[str, Any]) -> Answer:
+    def _read_disk(self, data: Mapping[str, Any]) -> DiskReply:
         if self.controller.state()["state"] != "running":
             raise Refusal(409, NO_RUN)
         return read_live_disk(self._disks, data)
 
-    def _look_inside(self, _data: Mapping[str, Any]) -> Answer:
-        def look() -> Answer:
+    def _look_inside(self, _data: Mapping[str, Any]) -> LookReply:
+        def look() -> LookReply:
             try:
-                return {"sentence": "", "run": self.live.run, **self._run.inside()}
+                return self._run.inside()
             except LabError as error:
                 # For example, the Docker engine is gone.
                 raise Refusal(503, str(error)) from error
 
         self.controller.poll_soon()
-        return self.controller.do(look).result() | self._warning()
+        return {**self.controller.do(look).result(), **self._warning()}
 
-    def _let_go(self, _data: Mapping[str, Any]) -> Answer:
+    def _let_go(self, _data: Mapping[str, Any]) -> PlainReply:
         """Handle the shutdown of the web UI's server that started this run."""
         if self._owner_pid:
             return self.controller.ask("end", {}).result()
         return {"sentence": "The CLI has used the live run, so it stays active until `make down`."}
 
-    def _order_in_part(self, data: Mapping[str, Any]) -> Answer:
+    def _order_in_part(self, data: Mapping[str, Any]) -> StepReply:
         reply = self._order(data)
         if "propose" in data and self._earlier_instance:
             number, self._earlier_instance = self._earlier_instance, 0
@@ -225,45 +236,40 @@ class Daemon:
                 )
         return {**reply, "run": self.live.run, **self._warning()}
 
-    def _warning(self) -> Answer:
-        texts = (*self._warning_about_code().values(), self._run.older_disk_warning)
+    def _warning(self) -> WarningField:
+        texts = (self._warning_about_code(), self._run.older_disk_warning)
         text = " ".join(filter(None, texts))
         return {"warning": text} if text else {}
 
-    def _warning_about_code(self) -> Answer:
+    def _warning_about_code(self) -> str:
         text = self._check_code()
         if self.spec.classes:
             text = classes_warning(self.spec.classes, self._run.class_errors.describe()) or text
-        return {"warning": text} if text else {}
+        return text
 
-    def _order(self, data: Mapping[str, Any]) -> Answer:
+    def _order(self, data: Mapping[str, Any]) -> StepReply:
         if data.keys() & {*verbs.WAITS, "applied"}:
-            return self._waiting(
-                self.controller.do(lambda: {"run": self._run}).result()["run"], data
-            )
+            return self._waiting(self.controller.do(lambda: self._run).result(), data)
 
         adds_filter = not data.keys().isdisjoint(verbs.FILTERS)
 
-        def command() -> Answer:
+        def command() -> tuple[CommandReply, LiveRun, str]:
             response = self.controller.command(data)
             self._owner_pid = 0
             name = self._run.last_filter_name if adds_filter else self._run.last_request_name
-            return {**response, "run": self._run, "name": name}
+            return response, self._run, name
 
-        response = retry_until_leader(lambda: self.controller.do(command).result())
-        run = response.pop("run")
-        name = response.pop("name")
+        done, run, name = retry_until_leader(lambda: self.controller.do(command).result())
+        text = done["sentence"]
+        shows_name = adds_filter
         if adds_filter:
             undo = shlex.join(["release" if "hold" in data else "heal", name])
-            note = f"The filter is named {name!r}; `{undo}` removes it."
-            response |= {"name": name, "sentence": f"{response['sentence']} {note}"}
+            text += f" The filter is named {name!r}; `{undo}` removes it."
         if "propose" in data:
             if not data["propose"].get("background", run.manual):
                 return _wait(run, {"await": name, "limit_s": _MAX_WAIT_S})
-            response |= {
-                "name": name,
-                "sentence": f"{response['sentence']} The request is named {name!r}.",
-            }
+            text += f" The request is named {name!r}."
+            shows_name = True
         for verb in data.keys() & CLIENT_VERBS:
             fields = data[verb] if isinstance(data[verb], Mapping) else {}
             if not fields.get("background", run.manual):
@@ -271,24 +277,24 @@ class Daemon:
                 if verb == "retry" and reply["answers"][0]["outcome"] == "ok":
                     reply["sentence"] += f" {_RETRY_NOTE}"
                 return reply
-            response["name"] = name
-        return {**response, "exit_code": 0}
+            shows_name = True
+        if shows_name:
+            return {"sentence": text, "live": done["live"], "name": name, "exit_code": 0}
+        return {"sentence": text, "live": done["live"], "exit_code": 0}
 
-    def _waiting(self, run: LiveRun, data: Mapping[str, Any]) -> Answer:
+    def _waiting(self, run: LiveRun, data: Mapping[str, Any]) -> StepReply:
         step = run.read_wait(data)
         match step.action:
             case do.Refuses(node):
-                reply = self.controller.do(
-                    lambda: {"sentence": run.see_refusal(step, node)}
-                ).result()
-                return {**reply, "exit_code": 0}
+                text = self.controller.do(lambda: run.see_refusal(step, node)).result()
+                return {"sentence": text, "exit_code": 0}
             case do.Measure():
                 with run.recorder.remembering():
                     return self._measure(run, step.action)
             case _:
                 return _wait(run, data)
 
-    def _measure(self, run: LiveRun, measure: do.Measure) -> Answer:
+    def _measure(self, run: LiveRun, measure: do.Measure) -> StepReply:
         """Send each request as its own command, so that another terminal can inject faults."""
         request = {"at": measure.at, "instance": "new", "timeout_ms": measure.timeout_ms}
         names = []
@@ -307,14 +313,14 @@ class Daemon:
         return {"sentence": f"{reply}.", "figures": figures, "exit_code": 0}
 
 
-def _await_client(run: LiveRun, name: str) -> Answer:
+def _await_client(run: LiveRun, name: str) -> StepReply:
     """Wait for a Multi-Paxos request or workload. Only the client's timeouts limit the wait."""
     while "answers" not in (reply := _wait(run, {"await": name, "limit_s": _MAX_WAIT_S})):
         continue
     return reply
 
 
-def _wait(run: LiveRun, data: Mapping[str, Any]) -> Answer:
+def _wait(run: LiveRun, data: Mapping[str, Any]) -> StepReply:
     try:
         action = run.wait(data)
     except TimeoutError as timeout:
@@ -326,13 +332,18 @@ def _wait(run: LiveRun, data: Mapping[str, Any]) -> Answer:
         case do.Await(names):
             answers = [run.answer_to(name) for name in names]
             texts = []
+            exit_codes = []
             for answer in answers:
-                details = answer.pop("details", {})
-                texts.append(answer.get("sentence") or _describe(answer, details))
+                if "sentence" in answer:
+                    texts.append(answer["sentence"])
+                    exit_codes.append(answer["exit_code"])
+                else:
+                    texts.append(_describe(answer, run.details_of(answer["name"])))
+                    exit_codes.append(_EXIT_CODES[answer["outcome"]])
             return {
                 "sentence": " ".join(texts),
                 "answers": answers,
-                "exit_code": max(a.get("exit_code", _EXIT_CODES[a["outcome"]]) for a in answers),
+                "exit_code": max(exit_codes),
             }
         case do.Learned(by=by, value=value, instance=instance):
             subject = f"{', '.join(by) or 'Every node'} {'have' if len(by) > 1 else 'has'}"
@@ -348,7 +359,7 @@ def _wait(run: LiveRun, data: Mapping[str, Any]) -> Answer:
     return {"sentence": reply, "exit_code": 0}
 
 
-def _describe(answer: Answer, details: Mapping[str, Any]) -> str:
+def _describe(answer: ProposalAnswer, details: Mapping[str, Any]) -> str:
     """Describe the reply to a proposal."""
     wanted = repr(answer["wanted"])
     if answer["outcome"] == "ok":

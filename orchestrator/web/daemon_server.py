@@ -10,6 +10,7 @@ from collections.abc import Callable
 from concurrent.futures import Future
 from typing import Any
 
+from orchestrator.admin.clients.replies import PlainReply
 from orchestrator.admin.live_client import READY, daemon_stderr_path, drop_empty
 from orchestrator.backends.spec import ClusterSpec
 from orchestrator.live.refusal import Refusal
@@ -79,7 +80,7 @@ def run_daemon(spec: ClusterSpec, owner_pid: int, prepare: Callable[[Daemon], No
     daemon = Daemon(paths, spec, owner_pid=owner_pid)
     prepare(daemon)
 
-    def begun(answer: Future[dict[str, Any]]) -> None:
+    def begun(answer: Future[PlainReply]) -> None:
         refusal = answer.exception()
         message = READY
         if isinstance(refusal, Refusal):

@@ -4,8 +4,16 @@ import json
 import socket
 from collections.abc import Mapping
 from dataclasses import dataclass, field
-from typing import Any, Final
+from typing import Any, Final, cast
 
+from orchestrator.admin.clients.replies import (
+    EndReply,
+    LiveState,
+    LookReply,
+    PlainReply,
+    RefusalReply,
+    StepReply,
+)
 from orchestrator.backends.spec import ClusterSpec
 from orchestrator.utils.container import IN_CONTAINER
 from orchestrator.utils.errors import LabError
@@ -76,8 +84,35 @@ class LiveClient:
             f"Content-Length: {len(content)}\r\n\r\n"
         ).encode() + content
 
-    def ask(self, path: str, data: Mapping[str, Any] | None = None) -> dict[str, Any]:
-        """Send a command and wait without a timeout. The reply has ``ok``, ``sentence`` and more.
+    def state(self) -> LiveState:
+        """Fetch the process's ``live.json``."""
+        return cast("LiveState", self._exchange(self.request("/live.json"), _STATE_TIMEOUT_S))
+
+    def order(self, step: Mapping[str, Any]) -> StepReply | RefusalReply:
+        """Carry out one step, which may be a step that waits."""
+        return cast("StepReply | RefusalReply", self.ask("/terminal/order", step))
+
+    def try_look(self) -> LookReply | RefusalReply:
+        """Fetch the nodes' conditions and the active faults."""
+        return cast("LookReply | RefusalReply", self.ask("/terminal/look"))
+
+    def look(self) -> LookReply:
+        """Do the same as :meth:`try_look`, but raise ``LabError`` for a refusal."""
+        reply = self.try_look()
+        if not reply["ok"]:
+            raise LabError(reply["sentence"])
+        return reply
+
+    def end(self, *, stop_nodes: bool = False) -> EndReply | RefusalReply:
+        """End the run, and wait until its log has been checked."""
+        return cast("EndReply | RefusalReply", self.ask("/live/end", {"stop_nodes": stop_nodes}))
+
+    def let_go(self) -> EndReply | PlainReply | RefusalReply:
+        """Report that the web UI's server stops. This ends the run, unless the CLI has used it."""
+        return cast("EndReply | PlainReply | RefusalReply", self.ask("/terminal/let-go"))
+
+    def ask(self, path: str, data: Mapping[str, Any] | None = None) -> Mapping[str, object]:
+        """Send a POST and wait without a timeout. The methods above give each reply its type.
 
         Raises:
             LabError: the command is too large, or the process is unresponsive or has exited.
@@ -95,18 +130,7 @@ class LiveClient:
         self.state()
         return self._exchange(request, None)
 
-    def state(self) -> dict[str, Any]:
-        """Fetch the process's ``live.json``."""
-        return self._exchange(self.request("/live.json"), _STATE_TIMEOUT_S)
-
-    def look(self) -> dict[str, Any]:
-        """Fetch the nodes' ``conditions`` and ``exit_codes``, and active faults (``standing``)."""
-        reply = self.ask("/terminal/look")
-        if not reply["ok"]:
-            raise LabError(reply["sentence"])
-        return reply
-
-    def _exchange(self, request: bytes, timeout_s: float | None) -> dict[str, Any]:
+    def _exchange(self, request: bytes, timeout_s: float | None) -> Mapping[str, object]:
         try:
             with self.connect(timeout_s) as connection:
                 connection.sendall(request)

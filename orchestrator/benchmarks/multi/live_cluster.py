@@ -49,9 +49,9 @@ class LiveCluster:
             LabError: the checker found a violation, or failed.
         """
         before_s = _children_cpu_s()
-        ended = self._daemon.ask("/live/end")
+        ended = self._daemon.end()
         self._await_exit()
-        if ended.get("exit_code") not in {0, 3}:
+        if not ended["ok"] or ended["exit_code"] not in {0, 3}:
             raise LabError(f"the benchmark's live run did not pass: {ended['sentence']}")
         return _children_cpu_s() - before_s if sys.platform == "linux" else 0.0
 
@@ -60,7 +60,7 @@ class LiveCluster:
         if not self._has_ended:
             with undisturbed():
                 with contextlib.suppress(LabError):
-                    self._daemon.ask("/live/end")
+                    self._daemon.end()
                 self._await_exit()
 
     def _await_exit(self) -> None:

@@ -1,10 +1,11 @@
 """The summary that ``up`` prints: the state of the cluster, its ports, and commands to try."""
 
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Final
 
 from orchestrator.admin import live_session
 from orchestrator.admin.clients.http_client import LiveClient
+from orchestrator.admin.clients.replies import LookReply
 from orchestrator.admin.spec_wording import describe_options
 from orchestrator.backends.spec import BUILT_IN, ClusterSpec, VariantCode
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT, Layout
@@ -126,7 +127,7 @@ def _print_endpoints(ports: Sequence[int], running: Sequence[str], spec: Cluster
     _print_hints(hints | {"make state": "show the leader, slots and store"} | _DOWN_HINT)
 
 
-def _running(live_state: Mapping[str, Any]) -> list[str]:
+def _running(live_state: LookReply) -> list[str]:
     return [node for node, condition in live_state["conditions"].items() if condition == "running"]
 
 

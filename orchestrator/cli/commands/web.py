@@ -104,7 +104,7 @@ def run_web(
 
 def _live(daemon: LiveClient) -> str:
     try:
-        return str(daemon.state()["why"])
+        return daemon.state()["why"]
     except LabError as error:
         # Recorded runs and the sandbox work without the live run.
         return typed(f"Not available: {error}.")

@@ -20,6 +20,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any, Final
 
+from orchestrator.admin.clients.replies import PartOutcome
 from orchestrator.live.recording.closer import NO_SPACE
 from orchestrator.live.recording.outcomes import outcome_of
 from orchestrator.live.scenario_export import write_scenario
@@ -53,7 +54,7 @@ _BOUNDARY_EVENTS: Final = frozenset(
 Table = dict[str, Any]
 
 
-def close_part(job_file: Path, staging: Path) -> list[dict[str, Any]]:
+def close_part(job_file: Path, staging: Path) -> list[PartOutcome]:
     """Write and check the part whose directory contains ``job_file``, and return the results."""
     job = json.loads(job_file.read_bytes())
     folder = job_file.parent
@@ -148,7 +149,7 @@ def _parts_to_join(
     return list(earlier[:count]), covered
 
 
-def _check_continued(parts: list[tuple[Table, Path]], instances: set[int]) -> list[dict[str, Any]]:
+def _check_continued(parts: list[tuple[Table, Path]], instances: set[int]) -> list[PartOutcome]:
     """Check instances on the joined logs. Save these logs as a run unless they pass in full."""
     first = parts[0][0]
     last, staging = parts[-1]
@@ -268,7 +269,7 @@ def _save(
     log_verdict: Verdict,
     explanations: dict[str, Any],
     expectations: list[Event],
-) -> dict[str, Any]:
+) -> PartOutcome:
     verdict = log_verdict.with_expectations(
         {**check, "kind": "expectation"} for check in expectations
     )

@@ -12,7 +12,8 @@ from concurrent.futures import Future, ThreadPoolExecutor
 from pathlib import Path
 from typing import Any, Final
 
-from orchestrator.live.recording.outcomes import Outcome, unwritten
+from orchestrator.admin.clients.replies import PartOutcome
+from orchestrator.live.recording.outcomes import unwritten
 from orchestrator.live.recording.part import PartDirectory
 from orchestrator.results.run_folder import point_latest
 from orchestrator.results.staging import made, part_of
@@ -36,7 +37,7 @@ class Closer:
     def __init__(self) -> None:
         self._thread = ThreadPoolExecutor(1, "close part")
         self._queued: list[Future[None]] = []
-        self.outcomes: list[Outcome] = []
+        self.outcomes: list[PartOutcome] = []
 
     def submit(self, part: PartDirectory, job: Mapping[str, Any], *, is_last: bool) -> None:
         """Queue a part. The job waits on disk, so that a long queue needs little memory."""
@@ -46,7 +47,7 @@ class Closer:
             part.fail(error)
         self._queued.append(self._thread.submit(self._close, part, is_last=is_last))
 
-    def wait(self, report: Callable[[str], None]) -> list[Outcome]:
+    def wait(self, report: Callable[[str], None]) -> list[PartOutcome]:
         """Wait until every part is closed, and return all results.
 
         Args:
@@ -77,7 +78,7 @@ class Closer:
             part.live.feed.close()
 
 
-def _outcomes_of(part: PartDirectory) -> list[Outcome]:
+def _outcomes_of(part: PartDirectory) -> list[PartOutcome]:
     if not part.live.feed.failure:
         try:
             return _write_run(part)
@@ -88,7 +89,7 @@ def _outcomes_of(part: PartDirectory) -> list[Outcome]:
     return [unwritten(part.live.run, part.live.feed.failure)]
 
 
-def _write_run(part: PartDirectory) -> list[Outcome]:
+def _write_run(part: PartDirectory) -> list[PartOutcome]:
     logs = part.folder.parent
     run = part.folder.name
     staging = part_of(logs, run)
@@ -103,7 +104,7 @@ def _write_run(part: PartDirectory) -> list[Outcome]:
     return outcomes
 
 
-def _run_worker(job: Path, staging: Path) -> list[Outcome]:
+def _run_worker(job: Path, staging: Path) -> list[PartOutcome]:
     process = subprocess.run(
         interpreter.command(_WORKER, str(job), str(staging)),
         stdin=subprocess.DEVNULL,

@@ -12,13 +12,13 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from pathlib import Path
 from typing import Any, Final
 
+from orchestrator.admin.clients.replies import CurrentPart, PartOutcome
 from orchestrator.harness.log_watcher import Start
 from orchestrator.harness.recording import RealRun
 from orchestrator.live.bells import Bells
 from orchestrator.live.commands import Situation
 from orchestrator.live.recording.closer import Closer
 from orchestrator.live.recording.fault_record import FaultRecord
-from orchestrator.live.recording.outcomes import Outcome
 from orchestrator.live.recording.part import MULTI_PART_BYTES, PartDirectory, part_size
 from orchestrator.live.recording.progress import ProgressReader, Seen
 from orchestrator.live.recording.watch import LiveWatch
@@ -174,17 +174,17 @@ class Recorder:
         assert seen is not None, "wait_for must test its condition once, even with no timeout left"
         return seen
 
-    def state(self) -> dict[str, Any]:
-        """Return the fields of ``live.json`` that a run has from its second part on."""
+    def current_part(self) -> CurrentPart | None:
+        """Return ``part`` of ``live.json``, which a run has from its second part on."""
         if self._number == 1:
-            return {}
+            return None
         previous = self.part.extras["previous_part"]
         outcomes = list(self._closer.outcomes)
         verdict = worst_verdict(outcome["verdict"] for outcome in outcomes)
         # The parts are checked in order.
         if all(outcome["run"] != previous for outcome in outcomes):
             verdict = worst_result(verdict, VIOLATED if self._has_seen_violation else CHECKING)
-        return {"part": {"number": self._number, "previous": previous, "verdict": verdict}}
+        return {"number": self._number, "previous": previous, "verdict": verdict}
 
     @property
     def log_failure(self) -> str:
@@ -254,7 +254,7 @@ class Recorder:
             self._forget_old_names()
             self.watch.forget_old_events()
 
-    def end(self, report: Callable[[str], None]) -> list[Outcome]:
+    def end(self, report: Callable[[str], None]) -> list[PartOutcome]:
         """Close the last part, and wait for the results of all parts, with progress messages."""
         record = self.record
         count = self.notes.command_count

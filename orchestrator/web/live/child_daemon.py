@@ -18,9 +18,10 @@ import subprocess
 import sys
 import threading
 from collections.abc import Sequence
-from typing import Any, Final
+from typing import Final
 
 from orchestrator.admin.clients.http_client import LiveClient
+from orchestrator.admin.clients.replies import EndNotice, EndReply, LiveState
 from orchestrator.admin.live_client import forget_container_daemon
 from orchestrator.admin.stored_spec import read_spec, spec_record
 from orchestrator.backends.spec import ClusterSpec
@@ -78,7 +79,7 @@ class ChildDaemon:
         forget_container_daemon(self._paths, self.client.token)
         return False
 
-    def state(self) -> dict[str, Any] | None:
+    def state(self) -> LiveState | None:
         """Return the daemon's ``live.json``, or ``None`` if it is unused or has exited.
 
         Raises:
@@ -116,11 +117,12 @@ class ChildDaemon:
                 "the daemon of the web UI's nodes was killed or has crashed, so a run that was "
                 "active has no verdict; `paxos-lab runs` lists the runs"
             )
-        if (ended := json.loads(output)) is None:
+        ended: EndReply | EndNotice | None = json.loads(output)
+        if ended is None:
             return ""
         if "verdict" not in ended or not ended.get("is_undone", True):
             raise LabError(ended["sentence"])
-        return str(ended["sentence"])
+        return ended["sentence"]
 
 
 def _interrupt_when_input_closes() -> None:
@@ -148,7 +150,7 @@ def main() -> None:
             serve_runs(daemon, listener, token, watcher.start)
         ended = daemon.controller.live.ended if daemon.controller.live else None
     except LabError as error:
-        ended = {"sentence": str(error)}
+        ended = EndNotice(sentence=str(error))
     output(json.dumps(ended))
 
 

@@ -8,6 +8,7 @@ from typing import Any, Final
 from starlette.requests import Request
 from starlette.responses import JSONResponse, Response
 
+from orchestrator.admin.clients.replies import PlainReply
 from orchestrator.live.controller import MAX_EVENT_STREAMS, LiveController
 from orchestrator.live.refusal import Refusal
 from orchestrator.web.live.sse import EventStream
@@ -27,7 +28,7 @@ class DaemonRoutes:
     def __init__(
         self,
         controller: LiveController,
-        handlers: Mapping[str, Callable[[Mapping[str, Any]], dict[str, Any]]],
+        handlers: Mapping[str, Callable[[Mapping[str, Any]], PlainReply]],
     ) -> None:
         self._controller = controller
         self._handlers = handlers

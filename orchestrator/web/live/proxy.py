@@ -17,6 +17,7 @@ from starlette.requests import Request
 from starlette.responses import JSONResponse, Response, StreamingResponse
 
 from orchestrator.admin.clients.http_client import LiveClient
+from orchestrator.admin.clients.replies import BeginReply, LiveState
 from orchestrator.admin.live_client import cluster_daemons, ensure_daemon
 from orchestrator.admin.live_session import as_seen_here
 from orchestrator.live.choice import Choice, check_containers_run, read_choice
@@ -123,8 +124,8 @@ class Relay:
     def _leave_cluster(self) -> None:
         # A daemon in a container does not end with this server; see ``container_client``.
         if type(self._started_daemon) is LiveClient and self._started_daemon in self._daemons():
-            reply = self._started_daemon.ask("/terminal/let-go")
-            result = as_seen_here(self._paths, self._started_daemon, reply)
+            reply = self._started_daemon.let_go()
+            result = as_seen_here(self._paths, self._started_daemon, reply["sentence"])
             if not reply["ok"] or not reply.get("is_undone", True):
                 raise LabError(result)
             self.last_words.append(result)
@@ -140,7 +141,7 @@ class Relay:
             # Do not show another user's run.
             return []
 
-    def _state(self) -> dict[str, Any]:
+    def _state(self) -> LiveState:
         """Return the content of ``live.json``. May query Docker, and so block briefly."""
         try:
             own = self._child.state() if self._child else None
@@ -195,7 +196,8 @@ class Relay:
             run = self._started_daemon.run
         except LabError as error:
             raise Refusal(503, sentence(f"Cannot start a live run: {error}")) from error
-        return json_reply(200, sentence=f"The live run {run} has started.", run=run, live=state)
+        reply = BeginReply(sentence=f"The live run {run} has started.", run=run, live=state)
+        return json_reply(200, **reply)
 
     async def _forward(
         self, daemon: LiveClient, request: bytes, stopping: asyncio.Event

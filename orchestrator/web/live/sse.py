@@ -12,12 +12,12 @@ import asyncio
 import contextlib
 import json
 import time
-from collections.abc import Mapping
-from typing import Any, Final
+from typing import Final
 
 from starlette.responses import Response
 from starlette.types import Receive, Scope, Send
 
+from orchestrator.admin.clients.replies import LiveState
 from orchestrator.live.bells import Bell
 from orchestrator.live.controller import Live, LiveController
 from orchestrator.results.streaming.live_verdict import (
@@ -114,11 +114,12 @@ class EventStream(Response):
     def _next_batch(self) -> bytes:
         """Return the next batch of messages that this client has not received."""
         parts: list[bytes] = []
+        state = self._controller.state_of(self._live)
         # A browser cannot send the token with its request for a stream.
-        state = without_source(self._controller.state_of(self._live))
+        public_state = without_source(dict(state))
         # line_count changes with every event, so ignore it when deciding whether to send the state.
-        if self._has_changed("live", json_io.compact({**state, "line_count": 0})):
-            parts.append(message("live", json_io.compact(state)))
+        if self._has_changed("live", json_io.compact({**public_state, "line_count": 0})):
+            parts.append(message("live", json_io.compact(public_state)))
         if lines := self._reader.read():
             parts.append(message("lines", lines.removesuffix(b"\n"), self._reader.cursor))
         for name, content in self._results(state).items():
@@ -126,7 +127,7 @@ class EventStream(Response):
                 parts.append(message(name, content))
         return b"".join(parts)
 
-    def _results(self, state: Mapping[str, Any]) -> dict[str, bytes]:
+    def _results(self, state: LiveState) -> dict[str, bytes]:
         """Return the content of the messages about safety, by name."""
         verdict = self._live.verdict
         safety = self._safety(verdict, state)
@@ -137,7 +138,7 @@ class EventStream(Response):
             results["why"] = verdict.why_json
         return results | {"safety": json_io.compact({"verdict": safety})}
 
-    def _safety(self, verdict: LiveVerdict | None, state: Mapping[str, Any]) -> str:
+    def _safety(self, verdict: LiveVerdict | None, state: LiveState) -> str:
         """Return the result of the whole run so far."""
         live = self._live
         return worst_result(

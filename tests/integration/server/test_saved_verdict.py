@@ -92,7 +92,7 @@ def test_earlier_part_is_not_ok_until_it_is_checked(tmp_path, monkeypatch):
         before = run.state()["part"]["verdict"]
         may_check.set()
         run.end()
-    assert (before, run.recorder.state()["part"]["verdict"]) == ("checking", "ok")
+    assert (before, run.recorder.current_part()["verdict"]) == ("checking", "ok")
 
 
 def test_truncated_log_is_unknown_although_the_live_verdict_was_ok(tmp_path):

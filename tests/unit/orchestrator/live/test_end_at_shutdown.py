@@ -18,7 +18,7 @@ def controller_with_run(tmp_path, while_ending):
 
     run = SimpleNamespace(live=Live("run", Feed(tmp_path / "feed")), state=dict, end=end)
     controller = LiveController(lambda _bells, _choice: run)
-    controller._begin(None)
+    controller._begin({})
     return controller
 
 

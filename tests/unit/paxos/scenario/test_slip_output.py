@@ -158,7 +158,7 @@ def live_run(monkeypatch):
         node_count=3,
         protocol="single",
         spec=ClusterSpec("local", 3),
-        ask=lambda *_: {"ok": True, "sentence": "Done.", "exit_code": 0},
+        order=lambda *_: {"ok": True, "sentence": "Done.", "exit_code": 0},
     )
     monkeypatch.setattr(steps, "_connect", lambda *_: client)
 
