@@ -19,9 +19,6 @@ from paxos.multi_protocol.store import Store
 from paxos.protocol import Proposal, majority
 from paxos.storage.fields import read_ballot, read_chosen_mark
 
-KEY_LIMIT: Final = 1000
-"""The most keys of a store that are read."""
-
 NO_REPLACEMENT: Final = "Epoch 0: no disk has been replaced."
 
 

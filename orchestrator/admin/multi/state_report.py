@@ -8,7 +8,7 @@ from rich.text import Text
 
 from node.state.multi.disk_swap import with_replace_advice
 from orchestrator.admin.multi import replicas
-from orchestrator.admin.state import ClusterState, show_state
+from orchestrator.admin.state import KEY_LIMIT, ClusterState, show_state
 from orchestrator.backends.ballots import promise_text
 from orchestrator.backends.membership import voters_sentence
 from orchestrator.backends.multi import reports
@@ -37,7 +37,7 @@ def describe(state: ClusterState, last: int, slot: int | None) -> Data:
     replies = {node.node: node.replica for node in state.nodes if node.replica is not None}
     memories = {node: reports.in_memory(reply) for node, reply in replies.items()}
     slots = replicas.slots_on_disks(disks, len(state.nodes))
-    on_disks = replicas.store_on_disks(disks, slots, replicas.KEY_LIMIT)
+    on_disks = replicas.store_on_disks(disks, slots, KEY_LIMIT)
     stores = [replicas.store_in_memory(node, reply) for node, reply in replies.items()]
     for member in state.nodes:
         if member.remark and not member.disk_contents:
