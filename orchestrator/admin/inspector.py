@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, Final
 from orchestrator.admin.clients.replies import LookReply
 from orchestrator.admin.discovery import FoundCluster
 from orchestrator.backends.base import Endpoints
+from orchestrator.backends.docker.names import LABEL
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.membership import NO_CONTAINER
 from orchestrator.backends.spec import ClusterSpec, DiskUse
@@ -93,7 +94,7 @@ class ClusterInspector:
                 NODE_IMAGE,
                 command=["read", "/state"],
                 name=name,
-                labels={engine.LABEL: "1", engine.COUNT_LABEL: str(self.layout.node_count)},
+                labels={LABEL: "1", engine.COUNT_LABEL: str(self.layout.node_count)},
                 host_config=self.api.create_host_config(
                     binds={volume: {"bind": "/state", "mode": "ro"}}, network_mode="none"
                 ),

@@ -13,8 +13,6 @@ from orchestrator.admin.discovery import FoundCluster
 from orchestrator.admin.fault_log import FaultLog
 from orchestrator.admin.inspector import local_nodes, open_inspector
 from orchestrator.backends.base import Follower, Sink
-from orchestrator.backends.docker.engine import connect
-from orchestrator.backends.docker.logs import ContainerFollower
 from orchestrator.backends.log_files import FileFollower, read_events
 from orchestrator.backends.rpc import at_once
 from orchestrator.console.event_stream import CauseWait, sentences
@@ -28,6 +26,9 @@ from paxos.checker import merge
 from paxos.events import Event, encode, level_of
 from paxos.events.multi.slots import slot_name
 from paxos.worlds import WorldName
+
+# The Docker backend is slow to import, and local clusters do not need it.
+# ruff: noqa: PLC0415
 
 _POLL_INTERVAL_S: Final = 0.1
 _DRAIN_TIMEOUT_S: Final = 10.0
@@ -140,6 +141,9 @@ def follow(
 def _follow_containers(
     _paths: LabPaths, found_cluster: FoundCluster, sink: Sink, last_count: int
 ) -> Iterator[Follower]:
+    from orchestrator.backends.docker.engine import connect
+    from orchestrator.backends.docker.logs import ContainerFollower
+
     with open_inspector(found_cluster.spec) as cluster:
         containers = {
             node: entry["Name"].removeprefix("/") for node, entry in cluster.containers.items()

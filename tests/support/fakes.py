@@ -138,7 +138,9 @@ class _Handler(BaseHTTPRequestHandler):
         self.send_header("Content-Type", "application/json")
         self.send_header("Content-Length", str(len(said)))
         self.end_headers()
-        self.wfile.write(said.encode())
+        # A ping closes its socket after the status line.
+        with contextlib.suppress(BrokenPipeError):
+            self.wfile.write(said.encode())
 
     do_POST = do_DELETE = do_GET  # noqa: N815 - the base class looks for these names
 

@@ -25,7 +25,8 @@ from node.state.files import LOCK
 from node.state.inspection import Finding, Health, Survey, survey
 from node.state.recovery import Replacement
 from orchestrator.backends.disk_owner import volume_advice, volume_problem
-from orchestrator.backends.docker.engine import COUNT_LABEL, LABEL, doing, inspect, volumes_of
+from orchestrator.backends.docker.engine import COUNT_LABEL, doing, inspect, volumes_of
+from orchestrator.backends.docker.names import LABEL
 from orchestrator.backends.docker.streams import with_timeout
 from orchestrator.backends.membership import Membership, ThrowawayMembership, Uninspected
 from orchestrator.backends.topology import STATES_FOLDER, Layout

@@ -25,7 +25,7 @@ from orchestrator.backends.docker.context import (
     other_machine,
     tls_settings,
 )
-from orchestrator.backends.docker.names import disk_volume_names, is_container_name
+from orchestrator.backends.docker.names import LABEL, disk_volume_names, is_container_name
 from orchestrator.backends.spec import ClusterSpec, DiskUse
 from orchestrator.backends.timeouts import LabTimeout
 from orchestrator.backends.topology import NODE_COUNTS, ComposeSettings, Layout
@@ -33,7 +33,6 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.option_hints import local_processes
 from paxos.worlds import WorldName
 
-LABEL: Final = "lab.paxos"
 COUNT_LABEL: Final = "lab.paxos.nodes"
 HOME_LABEL: Final = "lab.paxos.home"
 _NODE_LABEL: Final = "lab.paxos.node"

@@ -6,14 +6,14 @@ from typing import Any, Final
 
 from orchestrator.backends.docker.containers import protocol_of, with_current_names
 from orchestrator.backends.docker.context import engine_address, other_machine
-from orchestrator.backends.docker.probe import engine_answers
+from orchestrator.backends.docker.probe import engine_answers, may_have_lab_containers
 from orchestrator.backends.spec import ClusterSpec
 from orchestrator.backends.topology import NODE_COUNTS, Layout
 from orchestrator.utils.paths import LabPaths
 from paxos.protocols import ProtocolName
 from paxos.worlds import WorldName
 
-# The Docker SDK is slow to import, and is not needed if no engine answers.
+# The Docker SDK is slow to import, and is not needed if there are no containers.
 # ruff: noqa: PLC0415
 
 _UP_STATES: Final = frozenset({"running", "paused"})
@@ -21,7 +21,7 @@ _UP_STATES: Final = frozenset({"running", "paused"})
 
 def running_containers() -> list[ClusterSpec]:
     """List the ordinary clusters in which a node is running or paused, smallest first."""
-    if not _has_local_engine():
+    if not _may_have_local_containers():
         return []
     from orchestrator.backends.docker import engine
 
@@ -41,7 +41,7 @@ def throwaway_containers(paths: LabPaths) -> dict[int, ClusterSpec]:
     They count even if all have exited, so that a restart of Docker does not make the next
     scenario run the built-in code instead of the user's.
     """
-    if not _has_local_engine():
+    if not _may_have_local_containers():
         return {}
     from orchestrator.backends.docker import engine
     from orchestrator.backends.docker.ownership import other_owner
@@ -98,9 +98,11 @@ def existing_clusters(
     return running + stopped
 
 
-def _has_local_engine() -> bool:
+def _may_have_local_containers() -> bool:
     # The nodes of a remote engine cannot be reached from here.
-    return other_machine(engine_address()) is None and engine_answers()
+    return (
+        other_machine(engine_address()) is None and engine_answers() and may_have_lab_containers()
+    )
 
 
 def _node_states(layout: Layout, containers: Mapping[str, Mapping[str, Any]]) -> set[str]:

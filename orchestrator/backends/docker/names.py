@@ -8,6 +8,9 @@ from typing import Final
 from orchestrator.backends.topology import Layout
 from paxos.protocols import PROTOCOL_NAMES
 
+LABEL: Final = "lab.paxos"
+"""The label, with the value 1, of the Docker objects that Paxos Lab creates."""
+
 LAB_IMAGE: Final = "paxos-lab/lab:latest"
 
 LAB_LABEL: Final = "lab.paxos.lab"

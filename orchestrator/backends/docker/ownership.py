@@ -15,8 +15,9 @@ from typing import Any, Final
 import docker
 from docker.errors import NotFound
 
-from orchestrator.backends.docker.engine import COUNT_LABEL, HOME_LABEL, LABEL, containers_of, doing
+from orchestrator.backends.docker.engine import COUNT_LABEL, HOME_LABEL, containers_of, doing
 from orchestrator.backends.docker.lab.lab_service import own_home_on_host
+from orchestrator.backends.docker.names import LABEL
 from orchestrator.backends.topology import Layout
 from orchestrator.utils.container import IN_CONTAINER
 from orchestrator.utils.errors import LabError

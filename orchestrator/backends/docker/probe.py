@@ -1,12 +1,18 @@
-"""Quick tests of whether the Docker engine answers. For a Unix socket they avoid the slow SDK."""
+"""Quick questions to the Docker engine. For a Unix socket they avoid the slow SDK."""
 
+import contextlib
+import json
 import socket
+from collections.abc import Iterator
 from typing import Final
+from urllib.parse import urlencode
 
 from orchestrator.backends.docker.context import NO_PERMISSION, engine_address
+from orchestrator.backends.docker.names import LABEL
 from orchestrator.utils.errors import LabError
 
 ANSWER_LIMIT_S: Final = 2.0
+_REPLY_LIMIT_BYTES: Final = 4096
 
 
 def ping_socket(address: str) -> bool:
@@ -15,10 +21,7 @@ def ping_socket(address: str) -> bool:
     Raises:
         OSError: the socket cannot be opened, or there is no reply in time.
     """
-    with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as probe:
-        probe.settimeout(ANSWER_LIMIT_S)
-        probe.connect(address.removeprefix("unix://"))
-        probe.sendall(b"GET /_ping HTTP/1.0\r\n\r\n")
+    with _request(address, "/_ping") as probe:
         return b"200" in probe.recv(64)
 
 
@@ -33,6 +36,20 @@ def engine_answers() -> bool:
         return ping_socket(host)
     except OSError:
         return False
+
+
+def may_have_lab_containers() -> bool:
+    """Return ``False`` only if the engine confirms that no container has the lab's label."""
+    address = engine_address()
+    if address is None or not address.startswith("unix://"):
+        return True
+    query = urlencode({"all": 1, "filters": json.dumps({"label": [f"{LABEL}=1"]})})
+    try:
+        with _request(address, f"/containers/json?{query}") as probe, probe.makefile("rb") as reply:
+            _, _, body = reply.read(_REPLY_LIMIT_BYTES).partition(b"\r\n\r\n")
+    except OSError:
+        return True
+    return body.strip() != b"[]"
 
 
 def engine_problem() -> str:
@@ -52,6 +69,16 @@ def engine_problem() -> str:
     except OSError:
         return ""
     return ""
+
+
+@contextlib.contextmanager
+def _request(address: str, path: str) -> Iterator[socket.socket]:
+    """Send a GET request to a ``unix://`` address, and yield the socket that gets the reply."""
+    with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as probe:
+        probe.settimeout(ANSWER_LIMIT_S)
+        probe.connect(address.removeprefix("unix://"))
+        probe.sendall(f"GET {path} HTTP/1.0\r\n\r\n".encode())
+        yield probe
 
 
 def _ping_with_sdk() -> bool:

@@ -31,6 +31,7 @@ from orchestrator.backends.docker.lock import GONE_OR_BUSY, need_unlocked
 from orchestrator.backends.docker.names import (
     LAB_IMAGE,
     LAB_LABEL,
+    LABEL,
     identity_volume_name,
     lab_network_name,
 )
@@ -370,7 +371,7 @@ def _removable_images() -> tuple[str, ...]:
 def _image_users(api: docker.APIClient, ours: Sequence[str]) -> list[str]:
     """Return the containers, running or not, that may need the images and are not in ``ours``."""
     with engine.doing("listing the containers of Paxos Lab"):
-        containers = api.containers(all=True, filters={"label": f"{engine.LABEL}=1"})
+        containers = api.containers(all=True, filters={"label": f"{LABEL}=1"})
     names = (container["Names"][0].removeprefix("/") for container in containers)
     return sorted(name for name in names if name not in ours)
 

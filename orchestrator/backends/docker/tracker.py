@@ -17,6 +17,7 @@ from orchestrator.backends.docker.containers import with_aliases, without_aliase
 from orchestrator.backends.docker.disk_commands import STATE_FOLDER
 from orchestrator.backends.docker.engine import Container, inspect_if_exists
 from orchestrator.backends.docker.engine_events import EngineEvents
+from orchestrator.backends.docker.names import LABEL
 from orchestrator.backends.docker.partitions import Wiring
 from orchestrator.backends.docker.volume_files import copy_steadily
 from orchestrator.backends.topology import Layout
@@ -137,9 +138,9 @@ class Tracker:
 
     def _has_labels(self, node: str, labels: Mapping[str, str]) -> bool:
         wanted = {
-            engine.LABEL: "1",
+            LABEL: "1",
             engine.COUNT_LABEL: str(self.layout.node_count),
-            f"{engine.LABEL}.node": node,
+            f"{LABEL}.node": node,
             "com.docker.compose.project": self.layout.project,
             PROTOCOL_LABEL: self.layout.protocol,
         }

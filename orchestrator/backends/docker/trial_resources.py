@@ -21,12 +21,13 @@ from docker.types import IPAMConfig, IPAMPool
 
 from orchestrator.backends import topology
 from orchestrator.backends.docker import engine
+from orchestrator.backends.docker.names import LABEL
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.system import is_running
 from paxos.events import node_key
 
-_PROCESS_LABEL: Final = f"{engine.LABEL}.try.process"
-_MACHINE_LABEL: Final = f"{engine.LABEL}.try.machine"
+_PROCESS_LABEL: Final = f"{LABEL}.try.process"
+_MACHINE_LABEL: Final = f"{LABEL}.try.machine"
 _OWN_NAME: Final = re.compile(r".+_try-[0-9a-f]{8}_(control|to-n[0-9]+|n[0-9]+-[0-9]+)")
 """The names of a trial's networks, containers and volumes. A user's copy has their labels too."""
 _NETWORK_PREFIX_BITS: Final = 27
@@ -48,7 +49,7 @@ class TrialResources:
         self.api: Final = api
         self.name: Final = f"{_first_name()}{secrets.token_hex(4)}"
         self.labels: Final = {
-            engine.LABEL: "1",
+            LABEL: "1",
             _PROCESS_LABEL: str(os.getpid()),
             _MACHINE_LABEL: _machine(),
         }
@@ -148,7 +149,7 @@ def _find(
             if _OWN_NAME.fullmatch(name) and is_meant(int(row["Labels"][_PROCESS_LABEL]))
         )
 
-    ours = {"label": f"{engine.LABEL}=1"}
+    ours = {"label": f"{LABEL}=1"}
     with engine.doing("listing the Docker resources of trials"):
         return LeftoverResources(
             names(api.containers(all=True, filters=ours)),

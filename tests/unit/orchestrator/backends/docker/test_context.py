@@ -13,7 +13,7 @@ from orchestrator.backends.docker.cluster import DockerCluster
 from orchestrator.backends.docker.context import engine_address, other_machine
 from orchestrator.backends.docker.engine import _address, connect
 from orchestrator.backends.docker.inventory import running_containers
-from orchestrator.backends.docker.probe import engine_answers
+from orchestrator.backends.docker.probe import engine_answers, may_have_lab_containers
 from orchestrator.backends.docker.provision import start_majority, start_temporary
 from orchestrator.backends.docker.teardown import take_down
 from orchestrator.backends.spec import ClusterSpec, DiskUse
@@ -93,6 +93,19 @@ def test_the_environment_comes_first(
     monkeypatch.delenv("DOCKER_HOST")
     monkeypatch.setenv("DOCKER_CONTEXT", "default")
     assert engine_address() == "unix:///var/run/docker.sock"
+
+
+def test_only_an_empty_list_from_the_engine_rules_out_containers(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    with pretended_engine() as engine:
+        monkeypatch.setenv("DOCKER_HOST", engine.address)
+        assert not may_have_lab_containers()
+        engine.add("containers", "paxos-lab-5_n1", {"lab.paxos": "1"}, "exited")
+        assert may_have_lab_containers()
+        monkeypatch.setattr(engine, "answer", lambda *_: None)
+        assert may_have_lab_containers(), "the engine replied with an error"
+    assert may_have_lab_containers(), "the engine has stopped"
 
 
 def test_missing_context_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:
