@@ -4,36 +4,16 @@ A node sees only its own disk, so it cannot tell whether that disk belongs to th
 ``format-all`` sees all disks, and writes their most common identity to this file.
 """
 
-import secrets
 from pathlib import Path
 
 from node.config import BadConfiguration, parse_identity
-from node.state.files import sync_folder
+from node.state.text_files import replace_text
 from paxos.storage import StorageFailed
-from paxos.storage.fsync import sync_content
 
 
 def write_identity(path: Path, identity: str) -> None:
     """Write the identity file; see :func:`replace_text`."""
     replace_text(path, f"{identity}\n")
-
-
-def replace_text(path: Path, text: str) -> None:
-    """Replace a file atomically, because a node may be starting at the same time.
-
-    Raises:
-        StorageFailed: the file cannot be written.
-    """
-    draft = path.with_name(f".{path.name}.{secrets.token_hex(4)}")
-    try:
-        with draft.open("w", encoding="utf-8") as file:
-            file.write(text)
-            file.flush()
-            sync_content(file.fileno())
-        draft.replace(path)
-        sync_folder(path.parent)
-    except OSError as error:
-        raise StorageFailed(f"{path} cannot be written: {error.strerror}") from error
 
 
 def read_identity(path: Path) -> str:

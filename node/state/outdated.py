@@ -10,9 +10,9 @@ from pathlib import Path
 from typing import Final
 
 from node.state.files import RealFiles
-from node.state.identity_file import replace_text
 from node.state.inspection import Health, Survey, read_steadily, survey
 from node.state.start_records import delete_records, recorded_incarnation
+from node.state.text_files import replace_text
 from paxos.protocol import NodeId, node_name
 from paxos.protocols import ProtocolName
 from paxos.storage import StorageError, StorageFailed

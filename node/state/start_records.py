@@ -20,7 +20,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from node.state.file_names import START_RECORD_PREFIX
-from node.state.identity_file import replace_text
+from node.state.text_files import replace_text
 from paxos.protocol import NodeId, node_name
 from paxos.storage import StorageFailed
 

@@ -5,8 +5,6 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
-from platformdirs import user_data_path
-
 from orchestrator.utils.resources import IS_INSTALLED, NAME, enclosing_clone, project
 
 PROJECT: Final = project()
@@ -35,6 +33,8 @@ class LabPaths:
             return cls(Path(given).resolve())
         if not IS_INSTALLED:
             return cls(PROJECT)
+        from platformdirs import user_data_path  # noqa: PLC0415 - slow, and not needed above
+
         return cls(enclosing_clone() or user_data_path(NAME, appauthor=False))
 
     @property

@@ -15,8 +15,6 @@ import tempfile
 from pathlib import Path
 from typing import Final
 
-from platformdirs import user_cache_path
-
 NAME: Final = "paxos-lab"
 CODE: Final = Path(__file__).resolve().parents[2]
 """The directory that holds the packages."""
@@ -48,6 +46,8 @@ def project() -> Path:
 
 def _cache() -> Path:
     """Return the user's cache directory, or a temporary one if that is not writable."""
+    from platformdirs import user_cache_path  # noqa: PLC0415 - slow, and a clone does not need it
+
     default = user_cache_path(NAME, appauthor=False)
     with contextlib.suppress(OSError):
         default.mkdir(parents=True, exist_ok=True)

@@ -5,7 +5,7 @@ import json
 import re
 from collections.abc import Callable
 from functools import lru_cache
-from importlib import resources
+from pathlib import Path
 from typing import Any, Final
 
 from paxos.limits import MAX_ERROR_COUNT, shortened
@@ -13,8 +13,9 @@ from paxos.limits import MAX_ERROR_COUNT, shortened
 Event = dict[str, Any]
 """One log event: the header fields, then the fields of its event type."""
 
+# importlib.resources would add zipfile and tempfile to the start of every node and command.
 CATALOGUE: Final[dict[str, Any]] = json.loads(
-    resources.files("paxos.events").joinpath("catalogue.json").read_text(encoding="utf-8")
+    Path(__file__).with_name("catalogue.json").read_text(encoding="utf-8")
 )
 """``catalogue.json``: every event with its fields, its meaning and its sentences."""
 

@@ -1,19 +1,10 @@
-"""The calls that only Multi-Paxos nodes serve."""
+"""The control calls that only Multi-Paxos nodes serve. ``kv_client`` calls their etcd API."""
 
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 
 from node.wire import control_pb2
 from orchestrator.backends.calls import NodeCalls
-from orchestrator.backends.multi import kv_client
 from paxos.events import node_key
-from paxos.runner.multi.kv_interface import KvReply, KvRequest
-
-
-def call_store(
-    clients: NodeCalls, request: KvRequest, cause: str | None, answer: Callable[[KvReply], None]
-) -> None:
-    """Call a node's etcd API without waiting for the reply; see :func:`kv_client.call`."""
-    kv_client.call(clients.channel(request.node), request, cause, answer)
 
 
 def replica_state(

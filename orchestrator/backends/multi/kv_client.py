@@ -11,6 +11,7 @@ from google.protobuf.message import DecodeError, Message
 from node.multi.etcd_api import kv_names
 from node.wire import kv_pb2 as wire
 from node.wire import kv_streams_pb2 as stream_wire
+from orchestrator.backends.calls import NodeCalls
 from paxos.multi_protocol.data import data_of
 from paxos.runner.multi.kv_interface import NO_LEASE, GuardedPut, KvReply, KvRequest, compacted
 
@@ -32,6 +33,13 @@ _COMPARED: Final = {
     "created": (wire.Compare.CREATE, "create_revision"),
     "modified": (wire.Compare.MOD, "mod_revision"),
 }
+
+
+def call_store(
+    clients: NodeCalls, request: KvRequest, cause: str | None, answer: Callable[[KvReply], None]
+) -> None:
+    """Call a node's etcd API without waiting for the reply; see :func:`call`."""
+    call(clients.channel(request.node), request, cause, answer)
 
 
 def call(

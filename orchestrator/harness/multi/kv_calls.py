@@ -5,7 +5,7 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Final
 
-from orchestrator.backends.multi.client import call_store
+from orchestrator.backends.multi.kv_client import call_store
 from orchestrator.backends.rpc import Clients
 from orchestrator.backends.timeouts import MANUAL_LIMIT_S, WAIT_LIMIT_S, LabTimeout
 from orchestrator.harness.log_watcher import Watch

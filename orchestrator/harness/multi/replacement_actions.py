@@ -11,7 +11,8 @@ from typing import Final
 
 from node.wire.control_pb2 import ReplicaStateReply
 from orchestrator.backends.base import Cluster
-from orchestrator.backends.multi.client import admit_disk, call_store, replica_state, set_voters
+from orchestrator.backends.multi.client import admit_disk, replica_state, set_voters
+from orchestrator.backends.multi.kv_client import call_store
 from orchestrator.backends.readiness import running
 from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent, at_once
 from orchestrator.harness.log_watcher import Watch

@@ -11,7 +11,7 @@ from functools import partial
 from queue import SimpleQueue
 from typing import Final
 
-from orchestrator.backends.multi.client import call_store
+from orchestrator.backends.multi.kv_client import call_store
 from orchestrator.backends.rpc import Clients
 from orchestrator.backends.timeouts import LabTimeout
 from paxos.multi_protocol.data import MAX_VALUE_BYTES
