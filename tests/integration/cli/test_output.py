@@ -129,7 +129,7 @@ def test_interrupt_during_imports_prints_no_traceback(tmp_path: Path) -> None:
     "words", [("--help",), ("--version",), ("list",), ("explore", "--help"), ("whatif", "-h")]
 )
 def test_quick_commands_import_no_heavy_modules(tmp_path: Path, words: tuple[str, ...]) -> None:
-    light = {"paxos.limits", "paxos.protocols", "paxos.quorums", "paxos.text"}
+    light = {"paxos.limits", "paxos.protocols", "paxos.quorums", "paxos.text", "paxos.worlds"}
     program = (
         "import sys\n"
         "from orchestrator.__main__ import main\n"
