@@ -25,9 +25,11 @@ while os.getppid() == int(sys.argv[1]):
 SERIES = """
 import sys
 from orchestrator.cli.commands.scenario import run_scenarios
+from orchestrator.scenarios.scenario_file import ScenarioFile
 from orchestrator.utils.errors import LabError
 try:
-    sys.exit(run_scenarios(sys.argv[2:], sys.argv[1], [], None, 0, None, as_json=True))
+    files = [ScenarioFile.named(name) for name in sys.argv[2:]]
+    sys.exit(run_scenarios(files, sys.argv[1], [], None, 0, None, as_json=True))
 except LabError as error:
     print(error, file=sys.stderr)
     sys.exit(2)

@@ -6,19 +6,18 @@ The session prints each run itself.
 import os
 from collections.abc import Mapping, Sequence
 from pathlib import Path
-from typing import Any, Final
+from typing import Any
 
 from orchestrator.results.stopped import StoppedResult
 from orchestrator.results.writer import Result
-from orchestrator.scenarios.multi_catalog import multi_paths
+from orchestrator.scenarios.finding import has_yaml_suffix
+from orchestrator.scenarios.scenario_file import ScenarioFile
 from orchestrator.scenarios.slips.slip import ScenarioWarning
 from orchestrator.utils.classes_file import ClassesFile, classes_field
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.repeat_hints import command_to_repeat
 from paxos.protocols import ProtocolName
 from paxos.worlds import WorldName
-
-_FILE_SUFFIXES: Final = (".yaml", ".yml")
 
 
 def print_results_json(
@@ -50,7 +49,7 @@ def print_results_json(
 
 
 def repeat_command(
-    names: Sequence[str],
+    files: Sequence[ScenarioFile],
     counts: Sequence[int],
     variant: str | None,
     seed: int,
@@ -58,7 +57,7 @@ def repeat_command(
 ) -> str:
     """Return the command that repeats a simulated run with its seed.
 
-    It uses the first of ``counts``. Several ``names`` stand for all scenarios of a protocol.
+    It uses the first of ``counts``. Several ``files`` stand for all scenarios of a protocol.
     """
     options = {
         "world": WorldName.SIM,
@@ -67,12 +66,12 @@ def repeat_command(
         "seed": seed,
         "classes": classes and classes.path,
     }
-    if len(names) > 1:
-        if set(names) <= multi_paths().keys():
+    if len(files) > 1:
+        if all(file.scenario.protocol == ProtocolName.MULTI for file in files):
             return command_to_repeat(["scenarios"], {"protocol": ProtocolName.MULTI, **options})
         return command_to_repeat(["scenarios"], options, target="scenarios")
-    name = names[0]
-    if name.lower().endswith(_FILE_SUFFIXES):
+    name = files[0].argument
+    if has_yaml_suffix(name):
         # No make target takes a file. Resolve links, because `logs/latest` will soon point to
         # another run.
         return command_to_repeat(["scenario", os.path.relpath(os.path.realpath(name))], options)

@@ -3,8 +3,7 @@
 A slip is a likely mistake in a scenario file, such as an event pattern that can never match.
 """
 
-import contextlib
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -15,12 +14,9 @@ from orchestrator.harness.session import Session
 from orchestrator.harness.simulator import DryRun
 from orchestrator.results.stopped import StoppedResult
 from orchestrator.results.writer import Result
-from orchestrator.scenarios.finding import find_scenario
-from orchestrator.scenarios.multi_catalog import name_of
 from orchestrator.scenarios.slips.results import with_errors
 from orchestrator.scenarios.slips.search import slips_of_run
 from orchestrator.scenarios.slips.slip import ScenarioWarning
-from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.wrapping import wrapped
 from paxos.runner.run import RunRecord
@@ -92,13 +88,3 @@ def show_slips(session: Session, slips: Mapping[Path, Sequence[ScenarioWarning]]
     for warning in dict.fromkeys(unprinted):
         for row in wrapped(str(warning), session.console.width, later="  "):
             whole(session.console, row, "" if warning.is_note else "yellow")
-
-
-def files_of(names: Iterable[str]) -> dict[str, Path]:
-    """Return the files of the named scenarios. A program may also run one that has no file."""
-    files = {}
-    for name in names:
-        with contextlib.suppress(LabError):
-            file = find_scenario(name)
-            files[name_of(file)] = file
-    return files

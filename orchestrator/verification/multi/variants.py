@@ -42,6 +42,7 @@ from paxos.events.multi.rules import LOG_RULES
 from paxos.events.rules import RULEBOOK, rule_label
 from paxos.multi_protocol.replica import Replica
 from paxos.protocols import ProtocolName
+from paxos.scenario import Scenario
 from paxos.simulator.multi.fuzz import run_seed, violated_rules
 from paxos.simulator.player import play
 from paxos.simulator.seed_loop import first_failure
@@ -97,8 +98,9 @@ class Detection:
 def detect(name: str) -> Detection:
     """Simulate a variant's scenario, and fuzz the variant until a seed violates safety."""
     implementation = implementation_of(name, protocol=ProtocolName.MULTI)
-    expected_rule = read_scenario(find_scenario(name)).breaks
-    scenario_rules = _scenario_rules(name)
+    scenario = read_scenario(find_scenario(name))
+    expected_rule = scenario.breaks
+    scenario_rules = _scenario_rules(name, scenario)
     unsafe = first_failure(
         range(1, SEED_LIMIT + 1),
         partial(run_seed, implementation=implementation),
@@ -110,8 +112,7 @@ def detect(name: str) -> Detection:
     return Detection(name, expected_rule, scenario_rules, fuzzer_rules, unsafe.plan.seed)
 
 
-def _scenario_rules(name: str) -> tuple[str, ...]:
-    scenario = read_scenario(find_scenario(name))
+def _scenario_rules(name: str, scenario: Scenario) -> tuple[str, ...]:
     implementation = implementation_of(name, protocol=ProtocolName.MULTI)
     record = play(scenario, scenario.node_counts[0], SCENARIO_SEED, implementation)
     return violated_rules(check_lines(record.events))
@@ -200,7 +201,8 @@ def markdown() -> str:
     lines += ["", "| Variant | Bug | Contradicts | Violates |", "|---|---|---|---|"]
     for name, variant in VARIANTS.items():
         rules = rule_links(name, "../explanation/multi-paxos.md")
-        violated = ", ".join(map(rule_label, _scenario_rules(name)))
+        scenario = read_scenario(find_scenario(name))
+        violated = ", ".join(map(rule_label, _scenario_rules(name, scenario)))
         lines.append(f"| `{name}` | {variant.title}. | {rules} | {violated} |")
     return "\n".join(lines) + "\n"
 

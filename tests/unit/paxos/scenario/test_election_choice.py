@@ -7,6 +7,7 @@ import pytest
 from orchestrator.cli.commands.scenario import run_scenarios
 from orchestrator.harness.planned_run import plan_run
 from orchestrator.scenarios.reading import read_scenario, read_with_data
+from orchestrator.scenarios.scenario_file import ScenarioFile
 from orchestrator.utils.paths import PROJECT
 from paxos import sandbox
 from paxos.checker import merge
@@ -38,7 +39,7 @@ def run_file(tmp_path, monkeypatch, capsys):
     def run(text):
         path = tmp_path / "mine.yaml"
         path.write_text(text, encoding="utf-8")
-        run_scenarios([str(path)], "sim", [], None, 0, 1, as_json=True)
+        run_scenarios([ScenarioFile.named(str(path))], "sim", [], None, 0, 1, as_json=True)
         return json.loads(capsys.readouterr().out)[0]
 
     return run

@@ -7,6 +7,7 @@ from click.testing import CliRunner
 
 from orchestrator.cli.commands.scenario import run_scenarios
 from orchestrator.cli.main import app
+from orchestrator.scenarios.scenario_file import ScenarioFile
 from paxos import sandbox
 from paxos.check import check_and_replay_path
 from paxos.checker import LogFormatError
@@ -72,7 +73,10 @@ def run_file(tmp_path, monkeypatch, data, *, as_json, seed=1, exit_code=0):
     monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path))
     path = tmp_path / "failover.yaml"
     path.write_text(json.dumps(data), encoding="utf-8")
-    assert run_scenarios([str(path)], "sim", [], None, 0, seed, as_json=as_json) == exit_code
+    assert (
+        run_scenarios([ScenarioFile.named(str(path))], "sim", [], None, 0, seed, as_json=as_json)
+        == exit_code
+    )
 
 
 @pytest.mark.parametrize("name", FAILOVERS)

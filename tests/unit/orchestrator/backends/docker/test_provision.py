@@ -37,6 +37,7 @@ from orchestrator.cli.step_progress import StepProgress
 from orchestrator.harness.session import Session
 from orchestrator.scenarios.finding import find_scenario
 from orchestrator.scenarios.reading import read_scenario
+from orchestrator.scenarios.scenario_file import ScenarioFile
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import HOME_VARIABLE, LabPaths
 from tests.support.fakes import Engine, Programs, pretended_engine
@@ -689,7 +690,7 @@ def test_scenario_for_several_sizes_runs_on_those_that_exist(
     )
     for world in ("docker", None):
         engine.things["containers"][f"{NAME}_n1"]["State"] = "running"
-        run_scenarios(["sizes"], world, [], None, 0, None, as_json=False)
+        run_scenarios([ScenarioFile.named("sizes")], world, [], None, 0, None, as_json=False)
         assert "Skipped: sizes with 5, 7, 9 nodes" in capsys.readouterr().out
     # Where there is none at all, the cluster itself says what is missing.
     assert choose(basic, []).counts == []
