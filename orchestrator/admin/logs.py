@@ -14,7 +14,6 @@ from orchestrator.admin.fault_log import FaultLog
 from orchestrator.admin.inspector import local_nodes, open_inspector
 from orchestrator.backends.base import Follower, Sink
 from orchestrator.backends.log_files import FileFollower, read_events
-from orchestrator.backends.rpc import at_once
 from orchestrator.console.event_stream import CauseWait, sentences
 from orchestrator.console.fault_phases import TRANSITIONS, FaultPhases
 from orchestrator.console.multi.upkeep import UpkeepFilter
@@ -22,6 +21,7 @@ from orchestrator.console.narrator import LEVELS
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.permissions import read_problem
+from orchestrator.utils.threads import at_once
 from paxos.checker import merge
 from paxos.events import Event, encode, level_of
 from paxos.events.multi.slots import slot_name

@@ -29,7 +29,7 @@ from orchestrator.backends.membership import (
 )
 from orchestrator.backends.multi.reports import latest_reports, memories_of
 from orchestrator.backends.node_api import node_api
-from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent, at_once
+from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent
 from orchestrator.backends.state_directory import read_state_directory
 from orchestrator.console.layout import new_table, paragraph, show_table
 from orchestrator.utils.cluster_hints import ClusterHints
@@ -37,6 +37,7 @@ from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import in_use
 from orchestrator.utils.paths import LabPaths
+from orchestrator.utils.threads import at_once
 from paxos.events import node_key
 from paxos.events.multi.slots import slot_name
 from paxos.protocols import ProtocolName, protocol_info

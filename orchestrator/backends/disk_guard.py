@@ -7,8 +7,8 @@ from node.state.inspection import Health
 from node.state.start_records import record_files
 from orchestrator.backends.base import Cluster, Condition
 from orchestrator.backends.membership import Membership
-from orchestrator.backends.rpc import at_once
 from orchestrator.utils.errors import LabError
+from orchestrator.utils.threads import at_once
 
 
 class OutdatedDiskError(LabError):

@@ -12,10 +12,11 @@ from orchestrator.backends.base import (
     disconnected_links,
     is_reachable,
 )
-from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent, at_once
+from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent
 from orchestrator.backends.timeouts import LabTimeout, NodesIsolated
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.option_hints import local_processes
+from orchestrator.utils.threads import at_once
 from paxos.events import node_key
 from paxos.runner.backend import KILLED
 

@@ -1,12 +1,11 @@
 """gRPC clients for the nodes' Control service and public Paxos service.
 
-All calls are synchronous. Use :func:`at_once` to make several in parallel.
+All calls are synchronous. Use ``orchestrator.utils.threads.at_once`` to make several in parallel.
 """
 
 import contextlib
 import time
-from collections.abc import Callable, Iterable, Sequence
-from concurrent.futures import ThreadPoolExecutor
+from collections.abc import Sequence
 from typing import Any, Final
 
 import grpc
@@ -50,19 +49,6 @@ class NodeSilent(Exception):
 
 class _NodeTimedOut(NodeSilent, TimedOut):
     """A call to a node reached its deadline."""
-
-
-def at_once[Item, Result](do: Callable[[Item], Result], each: Iterable[Item]) -> list[Result]:
-    """Call a function on each item in parallel threads, and return the results in order.
-
-    Raises:
-        Exception: the first exception in item order, after all calls have finished.
-    """
-    items = list(each)
-    if len(items) <= 1:
-        return [do(argument) for argument in items]
-    with ThreadPoolExecutor(max_workers=min(len(items), 32)) as pool:
-        return list(pool.map(do, items))
 
 
 class Clients:

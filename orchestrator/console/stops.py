@@ -10,7 +10,6 @@ from rich.console import Console
 from rich.text import Text
 
 from orchestrator.backends.base import Cluster
-from orchestrator.backends.rpc import at_once
 from orchestrator.console.flow import Flow, disk_text
 from orchestrator.console.flow_text import disk_rows, shown_instances
 from orchestrator.console.layout import paragraph, whole
@@ -18,6 +17,7 @@ from orchestrator.console.multi.facts import Facts
 from orchestrator.console.multi.table import closing_table
 from orchestrator.utils.enter import wait_for_enter
 from orchestrator.utils.errors import LabError
+from orchestrator.utils.threads import at_once
 from paxos.checker import merge
 from paxos.events import Event
 from paxos.protocols import ProtocolName

@@ -12,8 +12,9 @@ from typing import Final
 
 from orchestrator.backends.base import Cluster
 from orchestrator.backends.readiness import running
-from orchestrator.backends.rpc import NodeSilent, at_once
+from orchestrator.backends.rpc import NodeSilent
 from orchestrator.utils.errors import LabError
+from orchestrator.utils.threads import at_once
 from paxos.runner.backend import KILLED
 from paxos.runner.errors import TimedOut
 

@@ -4,8 +4,9 @@ from collections.abc import Sequence
 from functools import partial
 
 from node.wire.limits import NUMBER_LIMIT
-from orchestrator.backends.rpc import Clients, at_once
+from orchestrator.backends.rpc import Clients
 from orchestrator.utils.errors import LabError
+from orchestrator.utils.threads import at_once
 
 
 def first_free(clients: Clients, nodes: Sequence[str], count: int) -> int:

@@ -11,7 +11,8 @@ from dataclasses import dataclass, field
 from node.rpc.message_filter import wire_rule
 from node.wire import control_pb2
 from orchestrator.backends.base import Pair
-from orchestrator.backends.rpc import Clients, at_once
+from orchestrator.backends.rpc import Clients
+from orchestrator.utils.threads import at_once
 from paxos.events import node_key
 from paxos.faults import scripted
 from paxos.scenario.model import GateRule

@@ -15,11 +15,12 @@ from typing import Any, Final
 from node.wire import control_pb2
 from orchestrator.backends.base import Cluster, Pair, disconnected_links
 from orchestrator.backends.readiness import await_links, pair_of, running
-from orchestrator.backends.rpc import Clients, NodeSilent, at_once
+from orchestrator.backends.rpc import Clients, NodeSilent
 from orchestrator.backends.timeouts import WAIT_LIMIT_S, LabTimeout
 from orchestrator.harness.injected_exits import retry_after_injected_exits
 from orchestrator.harness.message_filters import GateTable, rules_of, rules_of_cut
 from orchestrator.utils.errors import LabError
+from orchestrator.utils.threads import at_once
 from paxos.runner.backend import Way, both_ways
 from paxos.runner.errors import TimedOut
 from paxos.scenario.model import GateRule, Release

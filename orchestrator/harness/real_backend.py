@@ -13,7 +13,7 @@ from node.wire import control_pb2
 from node.wire.control_pb2 import InfoReply
 from orchestrator.backends.base import Cluster, Condition, is_reachable
 from orchestrator.backends.readiness import SERVE_LIMIT_S, await_serving, running
-from orchestrator.backends.rpc import Clients, NodeSilent, at_once
+from orchestrator.backends.rpc import Clients, NodeSilent
 from orchestrator.backends.state_directory import corrupt_directory, empty_directory
 from orchestrator.backends.timeouts import WAIT_LIMIT_S, LabTimeout
 from orchestrator.harness.injected_exits import has_injected_exit, retry_after_injected_exits
@@ -27,6 +27,7 @@ from orchestrator.harness.network_faults import NetworkFaults
 from orchestrator.results.journal import Journal
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.signals import undisturbed
+from orchestrator.utils.threads import at_once
 from paxos.events import Event, event_id_of
 from paxos.protocols import ProtocolName
 from paxos.runner.backend import KILLED, MS, SECOND, Backend, Position

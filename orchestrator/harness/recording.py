@@ -16,7 +16,7 @@ from node.wire.control_pb2 import InfoReply
 from orchestrator.backends.base import Cluster, Condition, is_reachable
 from orchestrator.backends.node_api import node_api
 from orchestrator.backends.readiness import running
-from orchestrator.backends.rpc import Clients, NodeSilent, at_once
+from orchestrator.backends.rpc import Clients, NodeSilent
 from orchestrator.backends.timeouts import WAIT_LIMIT_S
 from orchestrator.harness.instances import first_free
 from orchestrator.harness.log_watcher import Start, Watch
@@ -24,6 +24,7 @@ from orchestrator.harness.multi.initial_state import initial_state
 from orchestrator.harness.real_backend import RealBackend, write_disk_read
 from orchestrator.results.journal import NODE as LAB
 from orchestrator.utils.errors import LabError
+from orchestrator.utils.threads import at_once
 from paxos.events import Event, closing_fields
 from paxos.protocols import MULTI, protocol_info
 from paxos.runner.run import Player, RunRecord, Starts

@@ -9,11 +9,12 @@ from typing import Any, Final
 
 from orchestrator.backends.base import Cluster
 from orchestrator.backends.readiness import running
-from orchestrator.backends.rpc import Clients, NodeSilent, at_once
+from orchestrator.backends.rpc import Clients, NodeSilent
 from orchestrator.console.stops import Stop
 from orchestrator.harness.real_backend import RealBackend
 from orchestrator.harness.step_limits import CLIENT_TIMEOUT_MS, STEPPING_TIMEOUT_MS
 from orchestrator.utils.errors import LabError
+from orchestrator.utils.threads import at_once
 from paxos.protocols import ProtocolName
 from paxos.runner.backend import MS, SECOND
 from paxos.runner.errors import StepFailed

@@ -14,10 +14,11 @@ from orchestrator.backends.ballots import ballot_text
 from orchestrator.backends.base import Cluster
 from orchestrator.backends.multi.client import replica_state
 from orchestrator.backends.multi.reports import Data, checkpoint_epoch
-from orchestrator.backends.rpc import Clients, at_once
+from orchestrator.backends.rpc import Clients
 from orchestrator.harness.multi.initial_state import readable_disks
 from orchestrator.harness.recording import RealRun
 from orchestrator.live.earlier_store import newest_store, store_fields
+from orchestrator.utils.threads import at_once
 from paxos.events import Event, logged_value
 from paxos.multi_protocol.limits import LIMITS
 from paxos.multi_protocol.store import Store

@@ -14,8 +14,9 @@ from typing import Any
 from node.wire.paxos_pb2 import LearnedValue, Proposal
 from orchestrator.backends.ballots import ballot_text
 from orchestrator.backends.base import Cluster
-from orchestrator.backends.rpc import Clients, at_once
+from orchestrator.backends.rpc import Clients
 from orchestrator.utils.errors import LabError
+from orchestrator.utils.threads import at_once
 from paxos.events import logged_value
 from paxos.protocol import Stored
 from paxos.recorder import stored_fields

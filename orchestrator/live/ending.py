@@ -16,7 +16,7 @@ from orchestrator.admin.clients.replies import EndReply, PartOutcome
 from orchestrator.backends.base import Cluster, Condition, Follower
 from orchestrator.backends.disk_guard import OutdatedDiskError
 from orchestrator.backends.readiness import running
-from orchestrator.backends.rpc import NodeSilent, at_once
+from orchestrator.backends.rpc import NodeSilent
 from orchestrator.backends.timeouts import WAIT_LIMIT_S
 from orchestrator.harness.log_watcher import write_log_lost
 from orchestrator.harness.recording import Recording
@@ -29,6 +29,7 @@ from orchestrator.live.scenario_export import write_scenario
 from orchestrator.results.writer import collect
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import LabPaths
+from orchestrator.utils.threads import at_once
 from paxos.events.subject import subject_of
 from paxos.runner.faults import Faults
 

@@ -9,9 +9,10 @@ from typing import Final, cast
 from orchestrator.admin.clients.replies import KvReplyFields, MultiAnswer
 from orchestrator.backends.membership import Membership, voters_sentence
 from orchestrator.backends.multi.client import replica_state
-from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent, at_once
+from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent
 from orchestrator.live.not_sent import was_not_sent
 from orchestrator.live.refusal import sentence
+from orchestrator.utils.threads import at_once
 from paxos.events.multi.slots import slot_name
 from paxos.runner.multi.kv_interface import KvReply, KvRequest
 from paxos.runner.multi.kv_operations import KvOperation

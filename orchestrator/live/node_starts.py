@@ -5,11 +5,11 @@ from collections.abc import Sequence
 from typing import Final
 
 from orchestrator.backends.base import Cluster, Condition
-from orchestrator.backends.rpc import at_once
 from orchestrator.harness.log_watcher import Watch
 from orchestrator.live.older_disks import OlderDisk, find_older_disk, skip_incarnations
 from orchestrator.results.journal import Journal
 from orchestrator.utils.errors import LabError
+from orchestrator.utils.threads import at_once
 from paxos.events.older_disk import OLDER_DISK
 from paxos.runner.backend import REFUSED
 

@@ -28,7 +28,7 @@ from orchestrator.backends.base import Cluster, Condition, Follower
 from orchestrator.backends.disk_guard import OutdatedDiskError
 from orchestrator.backends.membership import NO_CONTAINER
 from orchestrator.backends.readiness import repair_cluster, running
-from orchestrator.backends.rpc import Clients, NodeSilent, at_once
+from orchestrator.backends.rpc import Clients, NodeSilent
 from orchestrator.harness.instances import first_free
 from orchestrator.harness.log_watcher import write_log_lost
 from orchestrator.harness.multi.replacement_actions import RealReplacing
@@ -81,6 +81,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import refusal
 from orchestrator.utils.paths import LabPaths
 from orchestrator.utils.signals import undisturbed
+from orchestrator.utils.threads import at_once
 from paxos.events import narrate
 from paxos.events.earlier import EARLIER_PREFIX, EARLIER_STATE
 from paxos.events.faults import DONE_OUTSIDE

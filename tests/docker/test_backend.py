@@ -21,7 +21,7 @@ from orchestrator.backends.docker.lock import locked, need_unlocked
 from orchestrator.backends.docker.provision import start_majority
 from orchestrator.backends.docker.volume_files import disk_folder
 from orchestrator.backends.readiness import repair_cluster
-from orchestrator.backends.rpc import Clients, at_once
+from orchestrator.backends.rpc import Clients
 from orchestrator.backends.spec import ClusterSpec
 from orchestrator.harness.log_watcher import Watch
 from orchestrator.harness.planned_run import plan_run
@@ -33,6 +33,7 @@ from orchestrator.scenarios.reading import read_scenario
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import LAB_LOCK
 from orchestrator.utils.paths import LabPaths
+from orchestrator.utils.threads import at_once
 from paxos.checker import OK
 from paxos.events import Event
 from paxos.runner.faults import Faults

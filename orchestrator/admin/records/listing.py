@@ -14,8 +14,8 @@ from typing import Any, Final, NamedTuple
 from node.state.inspection import READ_ATTEMPT_COUNT, READ_PAUSE_S
 from orchestrator.admin.records import wording
 from orchestrator.admin.records.disks import DiskCopy, Disks
-from orchestrator.backends.rpc import at_once
 from orchestrator.utils.errors import LabError
+from orchestrator.utils.threads import at_once
 from paxos.protocol import node_name
 from paxos.protocols import ProtocolName, protocol_info
 from paxos.storage.checkpoints import has_checkpoint, read_checkpoint

@@ -47,7 +47,7 @@ from orchestrator.backends.docker.tracker import Tracker
 from orchestrator.backends.docker.volume_files import copy_steadily, write_state
 from orchestrator.backends.membership import Membership
 from orchestrator.backends.multi.volume_swapper import VolumeSwapper
-from orchestrator.backends.rpc import Clients, NodeSilent, at_once
+from orchestrator.backends.rpc import Clients, NodeSilent
 from orchestrator.backends.timeouts import WAIT_LIMIT_S, LabTimeout
 from orchestrator.backends.topology import CONTROL_PORT, PAXOS_PORT, Layout
 from orchestrator.utils.cluster_hints import ClusterHints
@@ -55,6 +55,7 @@ from orchestrator.utils.container import IN_CONTAINER
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.option_hints import local_processes
 from orchestrator.utils.paths import LabPaths
+from orchestrator.utils.threads import at_once
 from paxos.events import node_key
 from paxos.limits import shortened
 from paxos.protocols import ProtocolName

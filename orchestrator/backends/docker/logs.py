@@ -20,8 +20,8 @@ from docker.types import CancellableStream
 from orchestrator.backends.base import Sink
 from orchestrator.backends.docker.engine import doing
 from orchestrator.backends.log_files import read_events
-from orchestrator.backends.rpc import at_once
 from orchestrator.utils.errors import LabError
+from orchestrator.utils.threads import at_once
 from paxos.events import Event, LogFormatError, decode
 
 _POLL_INTERVAL_S: Final = 0.1

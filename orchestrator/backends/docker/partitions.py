@@ -17,9 +17,9 @@ import docker
 
 from orchestrator.backends.base import Pair
 from orchestrator.backends.docker.engine import Container, doing, inspect_if_exists
-from orchestrator.backends.rpc import at_once
 from orchestrator.backends.topology import Layout, LinkNetwork
 from orchestrator.utils.errors import LabError
+from orchestrator.utils.threads import at_once
 from paxos.events import node_key
 
 

@@ -38,7 +38,6 @@ from orchestrator.backends.docker.names import (
 from orchestrator.backends.docker.ownership import note_of, other_owner, release
 from orchestrator.backends.docker.trial_resources import abandoned
 from orchestrator.backends.docker.volume_files import disk_folder
-from orchestrator.backends.rpc import at_once
 from orchestrator.backends.topology import Layout
 from orchestrator.utils.container import IN_CONTAINER
 from orchestrator.utils.counts import counted
@@ -46,6 +45,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import WAIT_FOR_IT, in_use
 from orchestrator.utils.paths import PROJECT, LabPaths
 from orchestrator.utils.permissions import owner_problem
+from orchestrator.utils.threads import at_once
 from paxos.protocols import PROTOCOL_NAMES
 
 _STOP_TIMEOUT_S: Final = 5

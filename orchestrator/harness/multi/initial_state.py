@@ -5,8 +5,9 @@ from typing import Any
 
 from orchestrator.backends.base import Cluster
 from orchestrator.backends.multi.client import current_stores
-from orchestrator.backends.rpc import Clients, at_once
+from orchestrator.backends.rpc import Clients
 from orchestrator.utils.errors import LabError
+from orchestrator.utils.threads import at_once
 from paxos.checker.multi.kept_disks import KeptDisks
 from paxos.checker.multi.start import Start
 

@@ -5,7 +5,8 @@ from typing import Final
 from orchestrator.backends.base import Cluster, Condition
 from orchestrator.backends.multi import reports
 from orchestrator.backends.multi.client import replica_state
-from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent, at_once
+from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent
+from orchestrator.utils.threads import at_once
 
 _EXIT_LIMIT_S: Final = 1.0
 

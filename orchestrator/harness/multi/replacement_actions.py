@@ -14,9 +14,10 @@ from orchestrator.backends.base import Cluster
 from orchestrator.backends.multi.client import admit_disk, replica_state, set_voters
 from orchestrator.backends.multi.kv_client import call_store
 from orchestrator.backends.readiness import running
-from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent, at_once
+from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent
 from orchestrator.harness.log_watcher import Watch
 from orchestrator.utils.errors import LabError
+from orchestrator.utils.threads import at_once
 from paxos.events import node_key
 from paxos.multi_protocol.records import ORIGINAL_DISK
 from paxos.protocol import majority, node_name

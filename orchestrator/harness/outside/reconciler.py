@@ -7,12 +7,13 @@ from typing import Final
 
 from orchestrator.backends.base import Condition
 from orchestrator.backends.docker.engine import condition_of
-from orchestrator.backends.rpc import NodeSilent, at_once
+from orchestrator.backends.rpc import NodeSilent
 from orchestrator.harness.outside.networks import NetworkChanges, control_fault
 from orchestrator.harness.outside.processes import ProcessChanges
 from orchestrator.harness.outside.record import Record
 from orchestrator.harness.preflight import commanded
 from orchestrator.utils.errors import LabError
+from orchestrator.utils.threads import at_once
 from paxos.scenario import model as do
 from paxos.scenario.multi.actions import NewDisk, Replace, RestoreDisk
 

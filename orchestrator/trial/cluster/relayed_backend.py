@@ -13,7 +13,6 @@ from dataclasses import replace
 from typing import Any, Final, Protocol, Self, runtime_checkable
 
 from node.wire import paxos_pb2 as wire
-from orchestrator.backends.rpc import at_once
 from orchestrator.harness.log_watcher import Start, Watch
 from orchestrator.harness.real_backend import WatchedBackend
 from orchestrator.trial import crashes
@@ -21,6 +20,7 @@ from orchestrator.trial.capture.proxies import Relays
 from orchestrator.trial.capture.recorder import TrafficRecorder
 from orchestrator.trial.targets.base import MECHANISMS, ExitText, Program, ProgramNode, TrialError
 from orchestrator.utils.signals import undisturbed
+from orchestrator.utils.threads import at_once
 from paxos.events import Event, node_key
 from paxos.faults import scripted
 from paxos.faults.gate import Action, Rule

@@ -8,8 +8,9 @@ from typing import Final
 
 from orchestrator.backends.multi import kv_client
 from orchestrator.backends.multi.client import replica_state
-from orchestrator.backends.rpc import Clients, at_once
+from orchestrator.backends.rpc import Clients
 from orchestrator.results.journal import Journal
+from orchestrator.utils.threads import at_once
 from orchestrator.verification.real_fuzz.api_calls import ApiLog
 from orchestrator.verification.real_fuzz.api_clients import OPERATIONS as API_OPERATIONS
 from orchestrator.verification.real_fuzz.api_clients import ApiClients

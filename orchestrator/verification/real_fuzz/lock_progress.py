@@ -13,7 +13,7 @@ from google.protobuf.message import Message
 from node.multi.etcd_api import kv_names
 from node.wire import kv_pb2 as kv
 from node.wire import kv_streams_pb2 as streams
-from orchestrator.backends.rpc import at_once
+from orchestrator.utils.threads import at_once
 from orchestrator.verification.real_fuzz.api_calls import WatchStream
 from orchestrator.verification.real_fuzz.api_clients import ApiClients
 from orchestrator.verification.real_fuzz.api_requests import RESERVED_LEASES

@@ -14,13 +14,14 @@ from typing import Any, Final
 
 from orchestrator.backends.base import Cluster, Condition, Follower
 from orchestrator.backends.node_api import node_api
-from orchestrator.backends.rpc import Clients, NodeSilent, at_once
+from orchestrator.backends.rpc import Clients, NodeSilent
 from orchestrator.harness.log_watcher import ClassErrors, Watch
 from orchestrator.harness.real_backend import RealBackend, write_disk_read
 from orchestrator.results.journal import Journal
 from orchestrator.results.latency.chart import write_latency
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.signals import interruptible_once, undisturbed
+from orchestrator.utils.threads import at_once
 from orchestrator.verification.real_fuzz.clients import ClientPool
 from orchestrator.verification.real_fuzz.draw import ROUND_MS, Round, draw_round, fills_store
 from orchestrator.verification.real_fuzz.fill import fill_store

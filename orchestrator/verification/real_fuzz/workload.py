@@ -5,8 +5,9 @@ import threading
 from collections.abc import Sequence
 from typing import Final, Protocol
 
-from orchestrator.backends.rpc import Clients, at_once
+from orchestrator.backends.rpc import Clients
 from orchestrator.results.journal import Journal
+from orchestrator.utils.threads import at_once
 from paxos.rng import Rng
 
 _TIMEOUT_MS: Final = 2_000

@@ -23,7 +23,6 @@ from orchestrator.backends.docker.engine import containers_of, missing_limits
 from orchestrator.backends.docker.in_use import need_no_copies
 from orchestrator.backends.docker.names import BEING_REPLACED
 from orchestrator.backends.docker.teardown import remove_container
-from orchestrator.backends.rpc import at_once
 from orchestrator.backends.timeouts import LabTimeout
 from orchestrator.backends.topology import (
     IDENTITY_VARIABLE,
@@ -33,6 +32,7 @@ from orchestrator.backends.topology import (
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.option_hints import local_processes
 from orchestrator.utils.paths import PROJECT
+from orchestrator.utils.threads import at_once
 from paxos.events import node_key
 
 _COMPOSE_LIMIT_S: Final = 300.0
