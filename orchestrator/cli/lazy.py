@@ -26,6 +26,11 @@ _SUMMARIES: Final = {
     "try": "Test your own Paxos node or key-value store.",
     "new": "Create a scenario file from a template.",
     "pyodide": "Download Pyodide for the web sandbox (needs npm).",
+    "site": "Export the web UI as a static site.",
+    "explore": "Model-check Paxos: try every interleaving within given bounds.",
+    "fuzz": "Fuzz Paxos with random clients and faults, simulated or on real nodes.",
+    "variant": "Explain one broken variant and run its shortest counterexample.",
+    "variants": "Check that the bug in each broken variant of Paxos is caught.",
     "whatif": "Model-check the possible continuations of a recorded run.",
     "reach": "Decide whether Paxos can reach given acceptor states.",
     "bench": "Benchmark latency, throughput and fault injection.",
@@ -63,6 +68,16 @@ def _import_command(name: str) -> click.Command:  # noqa: PLR0912 - one case for
             from orchestrator.cli.commands.new import new_command as command
         case "pyodide":
             from orchestrator.course.assets.pyodide import pyodide_command as command
+        case "site":
+            from orchestrator.cli.commands.site import site_command as command
+        case "explore":
+            from orchestrator.cli.commands.explore import explore_command as command
+        case "fuzz":
+            from orchestrator.cli.commands.fuzz import fuzz_command as command
+        case "variant":
+            from orchestrator.cli.commands.variants import variant_command as command
+        case "variants":
+            from orchestrator.cli.commands.variants import variants_command as command
         case "whatif":
             from orchestrator.cli.commands.whatif import whatif_command as command
         case "reach":

@@ -12,11 +12,7 @@ from typing import Final, NoReturn
 
 import click
 
-from orchestrator.cli.commands.explore import explore_command
-from orchestrator.cli.commands.fuzz import fuzz_command
 from orchestrator.cli.commands.scenario import scenario_command, scenarios_command
-from orchestrator.cli.commands.site import site_command
-from orchestrator.cli.commands.variants import variant_command, variants_command
 from orchestrator.cli.lazy import lazy_commands
 from orchestrator.cli.options import JSON, NODES, PROTOCOLS, WORLDS, protocol_option, with_detail
 from orchestrator.cli.root_group import RootGroup, print_complete_help
@@ -225,16 +221,7 @@ def completion(shell: str) -> None:
     print(completion_class(app, {}, "paxos-lab", "_PAXOS_LAB_COMPLETE").source())
 
 
-for _command in (
-    scenario_command,
-    scenarios_command,
-    explore_command,
-    fuzz_command,
-    site_command,
-    variant_command,
-    variants_command,
-    *lazy_commands(),
-):
+for _command in (scenario_command, scenarios_command, *lazy_commands()):
     app.add_command(_command)
 
 
