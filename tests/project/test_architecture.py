@@ -1,4 +1,4 @@
-"""The call paths on the architecture page match the code."""
+"""The call paths on the architecture page match the code, and its borders hold at run time."""
 
 import inspect
 import json
@@ -20,6 +20,7 @@ from orchestrator.cli.main import app
 from orchestrator.harness.network_faults import NetworkFaults
 from paxos.runner.errors import StepFailed
 from tests.support.paths import ROOT
+from tests.support.terminal import terminal_in
 
 
 def documented_steps(subject):
@@ -126,3 +127,35 @@ def test_a_run_on_local_processes_takes_the_path_of_a_partition_in_order(tmp_pat
     )
     calls = [(os.path.relpath(file, ROOT), name) for file, name in json.loads(trace.read_bytes())]
     assert [call for call in calls if call in steps] == steps
+
+
+_COURSE_AND_BUG_FINDERS = re.compile(
+    r"paxos\.(grading|sandbox|simulator|explorer|whatif|reach|variants|variant_lookup)\b"
+    r"|orchestrator\.(course|trial|verification|benchmarks)\b"
+    r"|orchestrator\.cli\.commands\.(trial|grade|site|explore|fuzz|variants|whatif|reach|bench)"
+)
+
+_LISTED_MODULES = """
+import json, sys
+from orchestrator.__main__ import main
+try:
+    main(sys.argv[2:])
+finally:
+    with open(sys.argv[1], "w") as file:
+        json.dump(list(sys.modules), file)
+"""
+
+
+def modules_loaded_by(words, terminal):
+    listing = terminal.home / "modules.json"
+    command = [sys.executable, "-c", _LISTED_MODULES, listing, *words.split()]
+    subprocess.run(command, cwd=ROOT, env=terminal.environment, check=True)
+    return set(filter(_COURSE_AND_BUG_FINDERS.match, json.loads(listing.read_bytes())))
+
+
+def test_main_commands_load_nothing_of_the_course_or_the_bug_finders(tmp_path):
+    """The import contracts allow the command line those imports, so only a run can show this."""
+    with terminal_in(tmp_path) as terminal:
+        for words in ("scenario partition", "up --nodes 3", "state"):
+            assert modules_loaded_by(f"{words} --world local", terminal) == set(), words
+        assert "orchestrator.verification" in modules_loaded_by("explore --help", terminal)

@@ -31,18 +31,22 @@ class Terminal:
     port_base: int
     has_engine: bool = False
 
-    def begin(self, words: str, **streams: Any) -> subprocess.Popen[str]:
-        """Start a command without waiting for it."""
-        piped = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
-        environment = {
+    @property
+    def environment(self) -> dict[str, str]:
+        """The environment variables of a command."""
+        return {
             **os.environ,
             "PAXOS_LAB_HOME": str(self.home),
             "PAXOS_LAB_PORT_BASE": str(self.port_base),
             **({} if self.has_engine else {"DOCKER_HOST": "unix:///nowhere/docker.sock"}),
             "WORLD": "",
         }
+
+    def begin(self, words: str, **streams: Any) -> subprocess.Popen[str]:
+        """Start a command without waiting for it."""
+        piped = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
         command = [sys.executable, "-m", "orchestrator", *shlex.split(words)]
-        return subprocess.Popen(command, env=environment, text=True, **piped | streams)
+        return subprocess.Popen(command, env=self.environment, text=True, **piped | streams)
 
     def done(self, words: str, code: int = 0) -> str:
         """Run a command, assert its exit code and return its output as one line."""
