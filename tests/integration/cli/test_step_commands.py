@@ -258,6 +258,9 @@ def test_web_ui_shares_the_run_and_leaves_its_faults_on_exit(up):
         first = listener.message("lines")
         assert first.cursor == 2 + len(first.lines)
         assert site.post("live/commands", {"kill": "n1"}, X_Paxos_Lab_Token="old")[0] == 403
+        # Only the server knows the variants, and only the daemon knows that its run is active.
+        for variant, status in (("no-such-variant", 400), ("no-sessions", 409)):
+            assert site.post("live/begin", {"protocol": "multi", "variant": variant})[0] == status
         site.command(pause="n3")
         up.done("resume n3")
         listener.until("fault_undone", targets=["n3"])
