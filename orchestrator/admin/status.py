@@ -18,7 +18,7 @@ from orchestrator.admin.inspector import (
     local_nodes,
     open_inspector,
 )
-from orchestrator.admin.multi import replicas
+from orchestrator.admin.multi import wording
 from orchestrator.backends.base import Cluster, Condition, Pair
 from orchestrator.backends.disk_owner import directory_problem
 from orchestrator.backends.membership import (
@@ -317,15 +317,15 @@ def show_status(console: Console, status: dict[str, Any], *, brief: bool = False
     show_table(console, table)
     if memories := memories_of(status["nodes"]):
         newest = max(memories.values(), key=lambda memory: memory["applied_slot"])
-        paragraph(console, replicas.leader_sentence(memories))
+        paragraph(console, wording.leader_sentence(memories))
         paragraph(
             console,
-            f"Store in memory: revision {newest['revision']}, {replicas.contents_text(newest)}, "
+            f"Store in memory: revision {newest['revision']}, {wording.contents_text(newest)}, "
             f"after slot {slot_name(newest['applied_slot'])}.",
         )
     if disks := {node: report["disk"] for node, report in latest_reports(status["nodes"]).items()}:
-        sentence = replicas.disks_sentence(status["epoch"], disks, status["non_voting"])
-        if not brief or sentence != replicas.NO_REPLACEMENT:
+        sentence = wording.disks_sentence(status["epoch"], disks, status["non_voting"])
+        if not brief or sentence != wording.NO_REPLACEMENT:
             paragraph(console, sentence)
     # If there are spares, the remarks name the voters.
     if status.get("epoch") and not status.get("spares"):

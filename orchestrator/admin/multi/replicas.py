@@ -1,4 +1,4 @@
-"""The slots and the store of Multi-Paxos nodes as JSON data, and sentences about the nodes.
+"""The slots and the store of Multi-Paxos nodes as JSON data.
 
 An epoch is a range of slots with fixed voters and disks. A vote is an accepted proposal. A disk's
 mark records up to which slot the node knew the values to be chosen.
@@ -6,11 +6,11 @@ mark records up to which slot the node knew the values to be chosen.
 
 import json
 from collections import Counter
-from collections.abc import Collection, Mapping, Sequence
-from typing import Any, Final
+from collections.abc import Mapping, Sequence
+from typing import Any
 
 from node.wire import control_pb2
-from orchestrator.backends.multi.reports import Data, leader_of, lease_fields
+from orchestrator.backends.multi.reports import Data, lease_fields
 from paxos.multi_protocol.commands import Entry, decode_batch
 from paxos.multi_protocol.data import InvalidCommand, bytes_of, packed
 from paxos.multi_protocol.marker import marked_values
@@ -18,8 +18,6 @@ from paxos.multi_protocol.records import NO_MARK, ORIGINAL_DISK, Checkpoint
 from paxos.multi_protocol.store import Store
 from paxos.protocol import Proposal, majority
 from paxos.storage.fields import read_ballot, read_chosen_mark
-
-NO_REPLACEMENT: Final = "Epoch 0: no disk has been replaced."
 
 
 def voting_disks(disks: Mapping[str, Mapping[str, Any]], members: Sequence[str]) -> dict[str, str]:
@@ -43,38 +41,6 @@ def _newest_checkpoint(disks: Mapping[str, Mapping[str, Any]]) -> Data:
     checkpoints = (disk["checkpoint"] for disk in disks.values() if disk["checkpoint"])
     newest: Data = max(checkpoints, key=lambda c: c["slot"], default={"slot": 0, "store": None})
     return newest
-
-
-def disks_sentence(epoch: int, disks: Mapping[str, str], non_voting: Collection[str]) -> str:
-    """Give the epoch, and the name of each node's disk."""
-    if not epoch and not non_voting and set(disks.values()) <= {ORIGINAL_DISK}:
-        return NO_REPLACEMENT
-    names = (
-        f"{node} {disk}{' (does not vote)' * (node in non_voting)}" for node, disk in disks.items()
-    )
-    return f"Epoch {epoch}. Disks: {', '.join(names)}."
-
-
-def leader_sentence(memories: Mapping[str, Data]) -> str:
-    """Say which node leads, and which others still act as leaders."""
-    leader = leader_of(memories)
-    if leader is None:
-        return "Leader: none. The next client request starts an election."
-    text = f"Leader: {leader}, with ballot {memories[leader]['highest']}."
-    for node, memory in memories.items():
-        if memory["role"] == "leader" and node != leader:
-            text += f" {node} still acts as leader with the older ballot {memory['highest']}."
-    return text
-
-
-def contents_text(store: Data) -> str:
-    """Count a store's keys, and its leases if it has any."""
-    counts = {noun: store.get(f"{noun}_count") for noun in ("key", "lease")}
-    return ", ".join(
-        f"{count:,} {noun}{'s' * (count != 1)}"
-        for noun, count in counts.items()
-        if count is not None
-    )
 
 
 def store_in_memory(node: str, reply: control_pb2.ReplicaStateReply) -> Data:

@@ -7,7 +7,7 @@ from rich.console import Console
 from rich.text import Text
 
 from node.state.multi.disk_swap import with_replace_advice
-from orchestrator.admin.multi import replicas
+from orchestrator.admin.multi import replicas, wording
 from orchestrator.admin.state import KEY_LIMIT, ClusterState, show_state
 from orchestrator.backends.ballots import promise_text
 from orchestrator.backends.membership import voters_sentence
@@ -77,10 +77,10 @@ def show(console: Console, state: ClusterState, data: Data) -> None:
     show_state(console, state, [])
     memories = reports.memories_of(data["nodes"])
     if memories:
-        paragraph(console, replicas.leader_sentence(memories))
+        paragraph(console, wording.leader_sentence(memories))
     disks = {row["node"]: row["on_disk"]["disk"] for row in data["nodes"] if row["on_disk"]}
-    sentence = replicas.disks_sentence(data["epoch"], disks, data["non_voting"])
-    if sentence != replicas.NO_REPLACEMENT:
+    sentence = wording.disks_sentence(data["epoch"], disks, data["non_voting"])
+    if sentence != wording.NO_REPLACEMENT:
         paragraph(console, sentence)
     if data["epoch"]:
         paragraph(console, voters_sentence(data["voting_disks"], data["spares"]))
@@ -152,7 +152,7 @@ def _show_store(console: Console, store: Data, disks_qualifier: str = "") -> Non
     paragraph(
         console,
         f"Store after slot {slot_name(store['slot'])}, {source}: revision {store['revision']}, "
-        f"{replicas.contents_text(store)}.{limit_note}",
+        f"{wording.contents_text(store)}.{limit_note}",
     )
     if shown:
         has_leases = any("lease" in entry for entry in shown)
