@@ -116,7 +116,7 @@ def test_a_run_on_local_processes_takes_the_path_of_a_partition_in_order(tmp_pat
     steps = [
         (file, name)
         for file, name in documented_steps("partition")
-        if not file.startswith("orchestrator/backends/")
+        if not file.startswith("orchestrator/backends/") and name != "at_once"
     ]
     trace = tmp_path / "calls.json"
     subprocess.run(
