@@ -8,7 +8,7 @@ import json
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple, Self
 
 from paxos.checker.log import ORCHESTRATOR, Log
 from paxos.checker.multi.carried import CarriedState
@@ -28,6 +28,8 @@ Position = tuple[int, int]
 class StoreComparison(NamedTuple):
     """How a node's store compared with the disks when the run began.
 
+    ``start.json`` stores the three fields as a list, so their order and their values are fixed.
+
     Attributes:
         slot: the last slot that the node had applied.
         checkpoint_slot: the slot of its disk's checkpoint; 0 if none was read.
@@ -38,6 +40,18 @@ class StoreComparison(NamedTuple):
     slot: int
     checkpoint_slot: int
     difference: str | None
+
+    @classmethod
+    def of(cls, slot: int, checkpoint_slot: int | None, expected: str | None, actual: str) -> Self:
+        """Compare a node's store with the expected one, which is ``None`` if it is unknown."""
+        if expected is None:
+            difference = None
+        elif actual == expected:
+            difference = ""
+        else:
+            named = Model.load(expected).first_difference(Model.load(actual))
+            difference = named or "the revision, the lease stamp or the list of voting disks"
+        return cls(slot, checkpoint_slot or 0, difference)
 
 
 @dataclass(frozen=True, slots=True)
