@@ -206,8 +206,8 @@ function obey(key) {
   update(touched);
   if (command === "details") return showDetails(!get().details);
   if (command === "fullScreen") return void (document.fullscreenElement === null ? document.documentElement.requestFullscreen() : document.exitFullscreen());
-  if (command === "nextTurn") return show.turned(1);
-  if (command === "previousTurn") return show.turned(-1);
+  if (command === "nextKeyMoment") return show.moveToKeyMoment(1);
+  if (command === "previousKeyMoment") return show.moveToKeyMoment(-1);
   if (change.isStaged(get()) && IN_DETAILS.has(command)) showDetails(true);
   if (command === "play") return player.toggle();
   if (STEPS.has(command)) noteStep();

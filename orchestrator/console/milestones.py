@@ -6,25 +6,25 @@ Each milestone is attached to the event that completes it, and is worded as in t
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from paxos.events import Event, ballot_key, cluster, event_id_of, narrate, narrate_turn
+from paxos.events import Event, ballot_key, cluster, event_id_of, narrate, narrate_key_moment
 from paxos.events.quorums import phase_sizes
 
 
 @dataclass(frozen=True, slots=True)
-class Turn:
-    """A milestone (turning point): its sentence and its importance, as a catalogue weight."""
+class Milestone:
+    """A milestone's sentence and its importance, as a catalogue weight."""
 
     text: str
     weight: int
 
 
-def turns(events: Iterable[Event]) -> dict[str, Turn]:
+def milestones_of(events: Iterable[Event]) -> dict[str, Milestone]:
     """Return the milestones of a run, by the ID of the event that completes or starts each.
 
     Args:
         events: the run's events, each after its cause.
     """
-    turns_by_id: dict[str, Turn] = {}
+    by_id: dict[str, Milestone] = {}
     node_count = 0
     promise_quorum = 0
     accept_quorum = 0
@@ -49,17 +49,17 @@ def turns(events: Iterable[Event]) -> dict[str, Turn]:
                 requests[node, instance] = event
             case "prepare_sent" if (node, instance) in requests:
                 request = requests.pop((node, instance))
-                text = narrate_turn(
+                text = narrate_key_moment(
                     "propose", node=node, value=request["value"], ballot=event["ballot"]
                 )
-                turns_by_id[event_id_of(request)] = Turn(text, 1)
+                by_id[event_id_of(request)] = Milestone(text, 1)
             case "promise_received" if node_count and len(event.get("have", ())) >= promise_quorum:
                 ballot = event["ballot"]
                 before = promised.get(instance)
                 if before is None or ballot_key(before) < ballot_key(ballot):
                     promised[instance] = ballot
                     outbid = before is not None and all(i != instance for i, _ in chosen)
-                    text = narrate_turn(
+                    text = narrate_key_moment(
                         "quorum",
                         node=node,
                         have=len(event["have"]),
@@ -68,7 +68,7 @@ def turns(events: Iterable[Event]) -> dict[str, Turn]:
                         outbids=before if outbid else None,
                         flexible=is_flexible,
                     )
-                    turns_by_id[name] = Turn(text, 2 if outbid else 1)
+                    by_id[name] = Milestone(text, 2 if outbid else 1)
             case "node_started":
                 # A damaged disk may have lost the value, so stop counting this node. If the value
                 # survived, the `state_recovered` event that follows adds the node again.
@@ -82,20 +82,20 @@ def turns(events: Iterable[Event]) -> dict[str, Turn]:
                 is_chosen = node_count and len(holders) >= accept_quorum
                 if is_chosen and (instance, repr(value)) not in chosen:
                     chosen.add((instance, repr(value)))
-                    text = narrate_turn(
+                    text = narrate_key_moment(
                         "chosen",
                         have=len(holders),
                         all=node_count,
                         value=value,
                         known=(instance, repr(value)) in learned,
                     )
-                    turns_by_id[name] = Turn(text, 3)
+                    by_id[name] = Milestone(text, 3)
             case "value_learned":
                 value = instance, repr(event["value"])
                 learned.add(value)
                 if value in chosen:
                     # The choice has been reported, so the first learner matters less.
-                    turns_by_id[name] = Turn(narrate(event), 1)
+                    by_id[name] = Milestone(narrate(event), 1)
             case _:
                 pass
-    return turns_by_id
+    return by_id

@@ -11,7 +11,7 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any, Final
 
-from orchestrator.console.milestones import Turn, turns
+from orchestrator.console.milestones import Milestone, milestones_of
 from orchestrator.utils.wrapping import wrapped
 from paxos.checker import merge
 from paxos.events import Event, bundled, event_id_of, narrate, weight_of
@@ -83,7 +83,7 @@ def _points(events: Iterable[Event], instances: Collection[int]) -> Iterator[Poi
     counts: Counter[str] = Counter()
     selected = []
     ordered = list(_with_proposals(merge(events)))
-    milestones = turns(ordered)
+    milestones = milestones_of(ordered)
     for event in ordered:
         if event["event"] == "step_started":
             selected.append(event)
@@ -104,9 +104,9 @@ def _points(events: Iterable[Event], instances: Collection[int]) -> Iterator[Poi
         if event["event"] == "step_started":
             step = narrate(event)
             continue
-        turn = milestones.get(event_id_of(event), Turn(bundle.text, weight_of(event)))
-        kind = f"{event['event']} {event.get('fault')} {event.get('outcome')} {turn.weight}"
-        yield Point(step, turn.text, (-turn.weight, counts[kind]))
+        milestone = milestones.get(event_id_of(event), Milestone(bundle.text, weight_of(event)))
+        kind = f"{event['event']} {event.get('fault')} {event.get('outcome')} {milestone.weight}"
+        yield Point(step, milestone.text, (-milestone.weight, counts[kind]))
         counts[kind] += 1
 
 

@@ -27,7 +27,15 @@ from paxos.events.event_format import (
     node_key,
     problems,
 )
-from paxos.events.narration import Bundle, bundled, level_of, narrate, narrate_turn, show, weight_of
+from paxos.events.narration import (
+    Bundle,
+    bundled,
+    level_of,
+    narrate,
+    narrate_key_moment,
+    show,
+    weight_of,
+)
 
 __all__ = [
     "CATALOGUE",
@@ -48,7 +56,7 @@ __all__ = [
     "level_of",
     "logged_value",
     "narrate",
-    "narrate_turn",
+    "narrate_key_moment",
     "node_key",
     "problems",
     "show",

@@ -17,7 +17,7 @@ from paxos.events.multi.slots import slot_name
 from paxos.events.wording import display_text
 
 _PLACEHOLDER: Final = re.compile(r"\{([a-z_.]+)\}")
-_TURN_PLACEHOLDER: Final = re.compile(r"\{([A-Za-z_]+)\}")
+_CAPTION_PLACEHOLDER: Final = re.compile(r"\{([A-Za-z_]+)\}")
 # Values are always quoted. They come from untrusted clients, and must not be able
 # to imitate one of these sentences.
 _QUOTED: Final = frozenset({"value", "wanted", "key"})
@@ -49,14 +49,14 @@ def narrate(event: Event) -> str:
     )
 
 
-def narrate_turn(kind: str, **facts: Any) -> str:
-    """Return the caption of a turning point, which may span several events.
+def narrate_key_moment(kind: str, **facts: Any) -> str:
+    """Return the caption of a key moment, which may span several events.
 
     Args:
-        kind: one of the catalogue's ``turns``.
+        kind: one of the kinds in the catalogue's ``key_moments``.
         facts: the values for its templates. Numbers below ten are spelt out.
     """
-    numbers = CATALOGUE["turns"]["numbers"]
+    numbers = CATALOGUE["key_moments"]["numbers"]
 
     def shown(placeholder: re.Match[str]) -> str:
         name = placeholder[1]
@@ -66,7 +66,7 @@ def narrate_turn(kind: str, **facts: Any) -> str:
         word = numbers[fact] if fact < len(numbers) else str(fact)
         return word if name.islower() else word.capitalize()
 
-    entries = CATALOGUE["turns"]["kinds"][kind]
+    entries = CATALOGUE["key_moments"]["kinds"][kind]
     fitting = (
         entry["text"]
         for entry in entries
@@ -75,7 +75,7 @@ def narrate_turn(kind: str, **facts: Any) -> str:
             for name, want in entry.get("when", {}).items()
         )
     )
-    return _TURN_PLACEHOLDER.sub(shown, next(fitting))
+    return _CAPTION_PLACEHOLDER.sub(shown, next(fitting))
 
 
 def show(path: str, field: Any) -> str:

@@ -4,15 +4,16 @@
 /** @import {App} from "../state/app.js" */
 /** @import {Timeline} from "../log/timeline.js" */
 /** @import {Line, Proposal} from "../log/types.d.ts" */
-/** @import {Part, Turn} from "../ring/key_moments.js" */
+/** @import {Part} from "../ring/key_moments/captions.js" */
+/** @import {EventMoment, KeyMoment} from "../ring/key_moments/key_moment.js" */
 /** @import {Rule} from "../state/algorithm.js" */
 
 import { SHAPES } from "../log/columns.js";
 import { compareBallots } from "../log/lines.js";
 import { quorum } from "../log/quorums.js";
 import { reworded } from "../log/quorum_wording.js";
-import { broadcastOf } from "../ring/key_moments.js";
-import { shownInstance, shownTurn } from "../ring/shown_instance.js";
+import { broadcastOf } from "../ring/key_moments/stops.js";
+import { shownInstance, shownKeyMoment } from "../ring/shown_instance.js";
 import { algorithmWords as words } from "./words.js";
 import { isPlaying } from "../state/playback.js";
 
@@ -78,18 +79,20 @@ const MATCHERS = {
 };
 
 /**
- * Return the rule of the latest protocol event since the current turning point, or null if there
+ * Return the rule of the latest protocol event since the current key moment, or null if there
  * is none, for example directly after a crash.
  * @param {App} app @returns {Current | null}
  */
 export function currentRule(app) {
   const { timeline, cursor } = app;
   if (timeline === null || cursor < 0) return null;
-  const turn = shownTurn(app);
+  const moment = shownKeyMoment(app);
   const last =
-    cursor === turn.rest || (isPlaying(app) && cursor < turn.rest) ? captioned(timeline, turn, cursor) : cursor;
+    cursor === moment.stopAt || (isPlaying(app) && cursor < moment.stopAt)
+      ? captioned(timeline, moment, cursor)
+      : cursor;
   const instance = shownInstance(app);
-  for (let at = last; at >= Math.max(turn.at, last - MAX_EVENT_SEARCH, 0); at -= 1) {
+  for (let at = last; at >= Math.max(moment.at ?? 0, last - MAX_EVENT_SEARCH); at -= 1) {
     const matcher = MATCHERS[timeline.eventOf(at)];
     if (matcher === undefined || timeline.instanceOf(at) !== instance) continue;
     const line = timeline.line(at);
@@ -101,12 +104,12 @@ export function currentRule(app) {
     const need = [String(quorum(timeline, rule === "learn" ? 2 : 1))];
     return { rule, node: line.node, parts: filled(reworded(timeline, text), line, { need, ...facts }) };
   }
-  return turn.kind === "election" ? electionRule(timeline, turn) : null;
+  return moment.at !== null && moment.kind === "election" ? electionRule(timeline, moment) : null;
 }
 
 /**
  * Return the rule for the start of a Multi-Paxos election. Its event belongs to no slot, so it has no matcher.
- * @param {Timeline} timeline @param {Turn} turn @returns {Current | null}
+ * @param {Timeline} timeline @param {EventMoment} moment @returns {Current | null}
  */
 function electionRule({ multi }, { at }) {
   if (!multi) return null;
@@ -118,11 +121,11 @@ function electionRule({ multi }, { at }) {
 /**
  * Return the event that the caption describes. The stage stops a little later, to show the
  * messages in flight, and by then the sender has already handled its own copy.
- * @param {Timeline} timeline @param {Turn} turn @param {number} cursor
+ * @param {Timeline} timeline @param {KeyMoment} moment @param {number} cursor
  */
 function captioned(timeline, { kind, at: start }, cursor) {
   const broadcast = broadcastOf(timeline, kind);
-  if (broadcast === undefined) return cursor;
+  if (start === null || broadcast === undefined) return cursor;
   for (let at = start; at <= Math.min(cursor, start + MAX_EVENT_SEARCH); at += 1) {
     if (timeline.eventOf(at) === broadcast && timeline.nodeOf(at) === timeline.nodeOf(start)) return at;
   }

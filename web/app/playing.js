@@ -4,7 +4,7 @@
 /** @import {Command} from "../utils/keys.js" */
 /** @import {Store} from "../state/store.js" */
 
-import { repeatsEnd } from "../ring/key_moments.js";
+import { endOfRepeats } from "../ring/key_moments/index.js";
 import { speedChanged } from "../ring/speed.js";
 import { readingMs } from "../ring/time.js";
 import * as change from "../state/app.js";
@@ -28,8 +28,8 @@ const calmPauseMs = (app) => Math.max(PLAY_CALM_MS, change.isStaged(app) && app.
 /** Advance by one tick. The stage passes over equal retries and rejections at once. @param {App} app */
 function ticked(app) {
   const next = played(app, calm.matches);
-  const end = change.isStaged(next) && isPlaying(next) ? repeatsEnd(next) : -1;
-  return end < 0 ? next : reached(next, end);
+  const end = change.isStaged(next) && isPlaying(next) ? endOfRepeats(next) : null;
+  return end === null ? next : reached(next, end);
 }
 
 /** Keep a live run that is followed at its newest event. The store applies this after every change. @param {App} app */

@@ -23,7 +23,7 @@ import { fitScreen } from "./screen.js";
 import { hasPlainRing } from "./welcome.js";
 import { speedChanged } from "../ring/speed.js";
 import { makeTime } from "../ring/time.js";
-import { turnAt, turnsOf } from "../ring/key_moments.js";
+import { keyMomentAt, keyMomentIndexAt, keyMomentsOf } from "../ring/key_moments/index.js";
 
 /** The ring is not painted in an area smaller than this. */
 const LEAST_PX = 60;
@@ -114,16 +114,17 @@ export function makeStage(store, acts, player, commands) {
   }
 
   /** @param {1 | -1} direction */
-  function turned(direction) {
+  function moveToKeyMoment(direction) {
     const app = get();
-    const turns = turnsOf(app);
-    const place = turnAt(turns, app.cursor);
-    const { rest } = turns[place];
-    const across = app.staysInSlot ? null : app.timeline?.multi?.turnAcross(turns, app.cursor, direction);
+    const moments = keyMomentsOf(app);
+    const place = keyMomentIndexAt(app, app.cursor);
+    const { stopAt } = moments[place];
+    const across = app.staysInSlot ? null : app.timeline?.multi?.keyMomentInOtherSlot(app, direction);
     if (across) return update((now) => ({ ...paused(now), slotWanted: { ...across, by: direction } }));
-    if (direction < 0) return acts.go(app.cursor > rest ? rest : turns[Math.max(place - 1, 0)].rest);
+    if (direction < 0) return acts.go(app.cursor > stopAt ? stopAt : moments[Math.max(place - 1, 0)].stopAt);
     // The start has no stop of its own, so go straight to the first key moment.
-    const next = app.cursor < rest && place > 0 ? rest : (turns[place + 1]?.rest ?? (app.timeline?.length ?? 1) - 1);
+    const next =
+      app.cursor < stopAt && place > 0 ? stopAt : (moments[place + 1]?.stopAt ?? (app.timeline?.length ?? 1) - 1);
     // A second press during the animation skips to its end.
     if (app.playback.to === next) return acts.go(next);
     player.on(next, true);
@@ -134,12 +135,11 @@ export function makeStage(store, acts, player, commands) {
    * @param {1 | -1} direction @param {number} from a cursor
    */
   function settle(direction, from) {
-    const turns = turnsOf(get());
-    const { at, rest } = turns[turnAt(turns, from)];
+    const { at, stopAt } = keyMomentAt(get(), from);
     const view = get().timeline?.multi;
-    if (view && at >= 0 && view.run.log.route.isInStop(view.positionAt(at), view.momentAt(from)))
-      return direction > 0 ? player.on(rest, true) : acts.go(rest);
-    turned(direction);
+    if (view && at !== null && view.run.log.route.isInStop(view.positionAt(at), view.momentAt(from)))
+      return direction > 0 ? player.on(stopAt, true) : acts.go(stopAt);
+    moveToKeyMoment(direction);
   }
 
   return {
@@ -149,17 +149,17 @@ export function makeStage(store, acts, player, commands) {
       fitScreen();
       time.drawn(app);
     },
-    turned,
+    moveToKeyMoment,
     /** @type {import("../ring/view.js").StageActs} */
     acts: {
-      turn: ({ rest }) => acts.go(rest),
+      goToKeyMoment: ({ stopAt }) => acts.go(stopAt),
       proof: (at) => {
         const violation = violationAt(get());
         acts.go(at);
         update((now) => ({ ...now, proof: violation?.at ?? -1 }));
       },
-      back: () => turned(-1),
-      next: () => turned(1),
+      back: () => moveToKeyMoment(-1),
+      next: () => moveToKeyMoment(1),
       algorithm: algorithm.view,
       speed: (direction) => update((now) => speedChanged(now, direction)),
       play: () => player.toggle(),

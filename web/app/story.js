@@ -5,11 +5,12 @@
 
 /** @import {App} from "../state/app.js" */
 /** @import {Timeline} from "../log/timeline.js" */
-/** @import {Turn} from "../ring/key_moments.js" */
+/** @import {KeyMoment} from "../ring/key_moments/key_moment.js" */
 
 import { marksAt } from "../details/verdict_panel.js";
 import { positionOf } from "../recipe/positions.js";
-import { captionOf, turnAt, turnsOf } from "../ring/key_moments.js";
+import { captionOf } from "../ring/key_moments/captions.js";
+import { keyMomentIndexAt, keyMomentsOf } from "../ring/key_moments/index.js";
 import { plainParts } from "../ring/parts.js";
 import { partitionPreview } from "../ring/view.js";
 import { slotExit, tabOf } from "../state/app.js";
@@ -68,25 +69,27 @@ const textOf = (element) => (element.textContent ?? "").replace(/\s+/g, " ").tri
  */
 function newCaptions(app, before, shown) {
   const timeline = /** @type {Timeline} */ (app.timeline);
-  const positionOfTurn = (/** @type {Turn} */ { at }) => timeline.multi?.positionAt(at) ?? at;
-  const turns = turnsOf(app);
-  const place = turnAt(turns, app.cursor);
-  const position = positionOfTurn(turns[place]);
+  const positionInLog = (/** @type {KeyMoment} */ { at }) =>
+    at === null ? -Infinity : (timeline.multi?.positionAt(at) ?? at);
+  const moments = keyMomentsOf(app);
+  const place = keyMomentIndexAt(app, app.cursor);
+  const current = moments[place];
+  const position = positionInLog(current);
   const isForward = before !== null && positionOf(app) >= previousPosition;
   if (before === null) announced = NOTHING;
   // In a long run, the event may still be loading.
-  if (turns[place].at >= 0 && timeline.line(turns[place].at).pending) return [];
+  if (current.at !== null && timeline.line(current.at).pending) return [];
   // Playback may enter a Multi-Paxos slot at a key moment that it has already passed.
   if (isForward && isAdvancing(before) && announced !== NOTHING && position < announced.position) return [];
   // The count of a live node's retries keeps growing.
-  if (isForward && position === announced.position && turns[place].repeats) return [];
+  if (isForward && position === announced.position && current.repeats) return [];
 
   // In a recorded run, a jump skips the captions on the way. In the user's own cluster they are new.
   const hearsAll = isForward && (isAdvancing(before) || tabOf(app.mode) !== "replay");
-  const first = hearsAll ? turns.findLastIndex((turn) => positionOfTurn(turn) <= announced.position) + 1 : place;
+  const first = hearsAll ? moments.findLastIndex((moment) => positionInLog(moment) <= announced.position) + 1 : place;
   const skippedCount = Math.max(place + 1 - first - MAX_CAPTIONS, 0);
-  const passed = turns.slice(first + skippedCount, place);
-  const texts = [...passed.map((turn) => plainParts(timeline, captionOf(app, turn).parts)), shown];
+  const passed = moments.slice(first + skippedCount, place);
+  const texts = [...passed.map((moment) => plainParts(timeline, captionOf(app, moment).parts)), shown];
   const changed = texts.filter((text, index) => text !== (texts[index - 1] ?? announced.text));
   announced = { position, text: shown };
   if (changed.length > 0) hasVerdict = false;
@@ -108,9 +111,9 @@ function newVerdict(app) {
 
 /** Return whether playback has stopped at the last key moment of a run that no longer grows. @param {App} app */
 function hasEnded(app) {
-  const turns = turnsOf(app);
+  const moments = keyMomentsOf(app);
   const isGrowing = app.mode === "live" && app.live.ended === null;
-  return !isGrowing && !isPlaying(app) && app.cursor >= turns[turns.length - 1].rest && slotExit(app) === null;
+  return !isGrowing && !isPlaying(app) && app.cursor >= moments[moments.length - 1].stopAt && slotExit(app) === null;
 }
 
 /** Return the texts that have appeared inside `data-announced`, and a changed preview. @param {string | null} preview */

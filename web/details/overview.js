@@ -16,7 +16,7 @@ import { pointsOfKind } from "../spacetime/seen.js";
 const HEIGHT = 34;
 /** With more key moments than this, only the rare kinds are drawn. */
 const MANY = 150;
-const RARE = new Set(["kill", "restart", "wall", "heal", "pause", "violation"]);
+const RARE = new Set(["kill", "restart", "partition", "heal", "pause", "violation"]);
 
 /** Draw a tick for each search result. @param {CanvasRenderingContext2D} ctx @param {App} app @param {Timeline} timeline @param {Layout} where @param {(slot: number) => number} px @param {Palette} palette */
 function foundTicks(ctx, app, timeline, where, px, palette) {

@@ -95,7 +95,7 @@ export class Rows {
   /** @param {Timeline} timeline @param {number} at */
   #fits(timeline, at) {
     const { node, instance } = this.core.tables.lines.columns;
-    if (timeline.rank[at] > this.rank || (!this.quiet && timeline.ours[at] === 0)) return false;
+    if (timeline.rank[at] > this.rank || (!this.quiet && timeline.inRun[at] === 0)) return false;
     if (this.instance !== 0 && instance[at] !== 0 && instance[at] !== this.instance) return false;
     if (this.node === "" || this.core.known.nodes[node[at]] === this.node) return true;
     if (this.core.known.nodes[node[at]] !== "orchestrator") return false;

@@ -6,7 +6,7 @@
 
 /** @import {Timeline} from "../log/timeline.js" */
 /** @import {Line} from "../log/types.d.ts" */
-/** @import {Part} from "../ring/key_moments.js" */
+/** @import {Part} from "../ring/key_moments/captions.js" */
 /** @import {Incarnation} from "../log/incarnations.js" */
 
 import { conditionIn, diskCondition } from "../log/disk_conditions.js";

@@ -1,7 +1,7 @@
 // The texts of the disk panel. Records are worded as in orchestrator/admin/records/wording.py.
 
 /** @import {Line} from "../log/types.d.ts" */
-/** @import {Part} from "../ring/key_moments.js" */
+/** @import {Part} from "../ring/key_moments/captions.js" */
 
 /** @param {number} number @param {string} noun */
 const count = (number, noun) => `${number.toLocaleString("en")} ${noun}${number === 1 ? "" : "s"}`;

@@ -3,7 +3,8 @@
 /** @import {App} from "../state/app.js" */
 /** @import {Announced} from "../state/live.js" */
 
-import { scenarioParts, turnsOf } from "../ring/key_moments.js";
+import { scenarioParts } from "../ring/key_moments/captions.js";
+import { eventMomentsOf } from "../ring/key_moments/index.js";
 import { styledParts } from "../ring/parts.js";
 import { isAtEnd } from "../state/app.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
@@ -33,13 +34,13 @@ function describe({ scenario, state, result, world, members }) {
 }
 
 /** After one of these key moments, such as a `docker kill` during a stop, the stop's sentence may be out of date. */
-const OUTDATES_STOP = new Set(["kill", "restart", "pause", "resume", "wall", "heal", "violation"]);
+const OUTDATES_STOP = new Set(["kill", "restart", "pause", "resume", "partition", "heal", "violation"]);
 
 /** Render a stop's sentence as the headline, which outlasts the nodes' retries. Return null elsewhere. @param {App} app */
 export function stopHeadline(app) {
   const { timeline, cursor, live } = app;
   if (timeline === null || live.stop === null || !hasReachedStop(app)) return null;
-  const since = turnsOf(app).filter(({ at }) => at > (timeline.steps.at(-1) ?? Infinity) && at <= cursor);
+  const since = eventMomentsOf(app).filter(({ at }) => at > (timeline.steps.at(-1) ?? Infinity) && at <= cursor);
   if (since.some(({ kind }) => OUTDATES_STOP.has(kind))) return null;
   return html`<span data-stop>${styledParts(timeline, scenarioParts(timeline, live.stop))}</span>`;
 }

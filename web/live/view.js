@@ -9,7 +9,7 @@ import { variantOptions } from "../sandbox/view.js";
 import { sandbox as forms } from "../sandbox/words.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { prose } from "../utils/prose.js";
-import { turnsOf } from "../ring/key_moments.js";
+import { keyMomentsOf } from "../ring/key_moments/index.js";
 import { isAtEnd, slotExit } from "../state/app.js";
 import { isFollowing } from "../state/playback.js";
 import { timeOf } from "../spacetime/time.js";
@@ -74,7 +74,7 @@ function lagOf(app) {
   if (app.timeline === null || isAtEnd(app)) return null;
   if (!isFollowing(app)) return "rewound";
   // Resent messages keep arriving while a node is paused, but they change nothing.
-  const hasNews = app.cursor < (turnsOf(app).at(-1)?.rest ?? 0) || slotExit(app) !== null;
+  const hasNews = app.cursor < (keyMomentsOf(app).at(-1)?.stopAt ?? 0) || slotExit(app) !== null;
   return hasNews ? "catchingUp" : null;
 }
 

@@ -23,7 +23,7 @@ export const SHAPES = /** @type {const} */ ([
 ]);
 export const FIRST_SIGN = 4;
 export const POINTS = /** @type {const} */ ([
-  "propose", "quorum", "yield", "chosen", "learned", "all_learned", "kill", "restart", "pause", "resume", "wall", "heal", "violation",
+  "propose", "quorum", "adopt", "chosen", "learned", "all_learned", "kill", "restart", "pause", "resume", "partition", "heal", "violation",
 ]);
 
 /** @typedef {"u8" | "i32" | "u32" | "f64"} NumberType */

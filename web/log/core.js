@@ -80,7 +80,7 @@ export class Core {
      * @type {Map<number, number>}
      */
     this.firstAt = new Map();
-    this.ours = new Uint8Array(0);
+    this.inRun = new Uint8Array(0);
     /** For each event, the instance of this run that was most recently mentioned. */
     this.current = new Int32Array(0);
     /** @type {Point[]} */ this.points = [];
@@ -152,7 +152,7 @@ export class Core {
   #deriveNewEntries() {
     const { tables } = this;
     const count = tables.lines.count;
-    this.ours = withCapacity(this.ours, count);
+    this.inRun = withCapacity(this.inRun, count);
     this.current = withCapacity(this.current, count);
     const of = tables.lines.columns.instance;
     const sorted = this.instances.length;
@@ -160,7 +160,7 @@ export class Core {
       const instance = of[at];
       if (this.eventAt(at) === "earlier_state") this.earlierStates.set(instance, (this.earlierStates.get(instance) ?? new Set()).add(at));
       const mine = this.isMine(instance);
-      this.ours[at] = mine ? 1 : 0;
+      this.inRun[at] = mine ? 1 : 0;
       this.current[at] = instance !== 0 && mine ? instance : at === 0 ? 0 : this.current[at - 1];
       if (instance === 0 || this.firstAt.has(instance)) continue;
       this.firstAt.set(instance, at);

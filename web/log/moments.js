@@ -17,12 +17,12 @@
 
 /**
  * A turning point: `point` is its kind ("chosen", "violation", ...).
- * @typedef {{point: string, instance?: string, nth?: number, only?: boolean}} Turn
+ * @typedef {{point: string, instance?: string, nth?: number, only?: boolean}} PointPattern
  */
 
 /**
  * One pattern, or a sequence of patterns whose last match is the moment.
- * @typedef {Pattern | Turn | (Pattern | Turn)[]} Moment
+ * @typedef {Pattern | PointPattern | (Pattern | PointPattern)[]} Moment
  */
 
 const NO_CONDITIONS = new Set(["nth", "only"]);
@@ -38,7 +38,7 @@ export function find(timeline, moment) {
 
 /**
  * Match a moment's patterns one after another, and return the position of the last, or -1.
- * @param {Moment} moment @param {(pattern: Pattern | Turn, from: number) => number} findAfter
+ * @param {Moment} moment @param {(pattern: Pattern | PointPattern, from: number) => number} findAfter
  */
 function lastOfSequence(moment, findAfter) {
   let at = -1;
@@ -61,7 +61,7 @@ export function findInLog(log, moment) {
   });
 }
 
-/** @param {number[]} positions of the matches @param {Pattern | Turn} pattern */
+/** @param {number[]} positions of the matches @param {Pattern | PointPattern} pattern */
 function nthOf(positions, pattern) {
   const nth = /** @type {number | undefined} */ (pattern.nth) ?? 1;
   return positions.at(nth < 0 ? nth : nth - 1) ?? -1;
@@ -69,16 +69,16 @@ function nthOf(positions, pattern) {
 
 /**
  * Find the first, or nth, match after `from`.
- * @param {Timeline} timeline @param {Pattern | Turn} pattern @param {number} from
+ * @param {Timeline} timeline @param {Pattern | PointPattern} pattern @param {number} from
  */
 function after(timeline, pattern, from) {
-  const places = "point" in pattern ? turns(timeline, /** @type {Turn} */ (pattern), from) : matchingEvents(timeline, pattern, from);
+  const places = "point" in pattern ? matchingPoints(timeline, /** @type {PointPattern} */ (pattern), from) : matchingEvents(timeline, pattern, from);
   const at = nthOf(places, pattern);
   return at < 0 || ("only" in pattern && pattern.only === true) ? at : endOfBroadcast(timeline, at);
 }
 
-/** @param {Timeline} timeline @param {Turn} turn @param {number} from */
-function turns(timeline, { point, instance }, from) {
+/** @param {Timeline} timeline @param {PointPattern} pattern @param {number} from */
+function matchingPoints(timeline, { point, instance }, from) {
   const number = instance === undefined ? undefined : numberOf(timeline, instance);
   // Turning points list a second chosen value as a violation, so search the choices instead.
   const found = point === "chosen" ? timeline.chosen : timeline.points.filter((one) => one.kind === point);

@@ -18,13 +18,13 @@ export const quorumWords = {
     const overlap = canMiss
       ? `A phase 1 quorum can miss a phase 2 quorum, because ${first} + ${second} ≤ ${nodeCount}. So a higher ballot may choose another value.`
       : `Every phase 1 quorum shares an acceptor with every phase 2 quorum, because ${first} + ${second} > ${nodeCount}.`;
-    const wall = `The network is partitioned. Phase 1 needs ${first} of ${nodeCount} nodes, and phase 2 needs ${second}.`;
+    const partitioned = `The network is partitioned. Phase 1 needs ${first} of ${nodeCount} nodes, and phase 2 needs ${second}.`;
     return {
       quorum: { why: `Each Promise reports the highest proposal that its acceptor has accepted. ${overlap}` },
       stuck: {
         why: "A phase cannot finish without its quorum. A proposer cannot tell a crashed node from a slow one.",
       },
-      wall: { text: wall, why: overlap },
+      partition: { text: partitioned, why: overlap },
       ...(canMiss ? { all_learned: { why: overlap }, answered: { why: undefined } } : {}),
     };
   },

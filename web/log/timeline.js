@@ -77,8 +77,8 @@ export class Timeline {
     this.results = results;
     this.growing = growing;
     /** The positions of the Accept requests that violate a rule. @type {Set<number>} */
-    this.groundless = new Set((results.verdict?.violations ?? []).filter(({ request }) => request !== null).map(({ at }) => at));
-    this.points = judgedPoints(core.points, this, this.groundless);
+    this.unjustifiedAccepts = new Set((results.verdict?.violations ?? []).filter(({ request }) => request !== null).map(({ at }) => at));
+    this.points = judgedPoints(core.points, this, this.unjustifiedAccepts);
     this.members = core.known.members;
     this.quorums = core.quorums;
     /** The voters of a Multi-Paxos slot, unless all members vote. @type {string[] | undefined} */
@@ -104,7 +104,7 @@ export class Timeline {
     /** Each event's level of detail: 0 story, 1 detail, 2 quiet. @type {Uint8Array} */
     this.rank = cut(columns.rank);
     /** For each event, whether it belongs to an instance of this run or to no instance. */
-    this.ours = core.ours.subarray(0, this.length);
+    this.inRun = core.inRun.subarray(0, this.length);
     /** For each event, the most recently mentioned instance of this run, or 0 if there is none yet. */
     this.current = core.current.subarray(0, this.length);
     this.flightCount = core.tables.flights.count;
@@ -178,6 +178,12 @@ export class Timeline {
   /** Return an event's instance, or 0 if it has none. @param {number} at @returns {number} */
   instanceOf(at) {
     return this.core.tables.lines.columns.instance[at];
+  }
+
+  /** Return the position of the event that caused an event, or null if the log lacks it. @param {number} at */
+  causeOf(at) {
+    const cause = this.core.tables.lines.columns.cause[at];
+    return cause < 0 ? null : cause;
   }
 
   /** @param {number} at @returns {Level} */
@@ -385,12 +391,12 @@ export function followedInstance({ core: { run, requests } }, at) {
  * Reconcile the indexer's turning points with the verdict. For the events that the verdict covers,
  * it decides which are violations. An Accept that violates a rule is not shown as the required
  * adoption of a reported value.
- * @param {Point[]} points @param {Pick<Timeline, "verdict" | "judged">} timeline @param {Set<number>} groundless
+ * @param {Point[]} points @param {Pick<Timeline, "verdict" | "judged">} timeline @param {Set<number>} unjustifiedAccepts
  */
-function judgedPoints(points, { verdict, judged }, groundless) {
+function judgedPoints(points, { verdict, judged }, unjustifiedAccepts) {
   if (verdict === null) return points;
   const broken = new Map(verdict.violations.filter(({ at }) => at >= 0).map((one) => [one.at, one]));
-  const denied = (/** @type {Point} */ { at, kind }) => (kind === "violation" ? at < judged && !broken.has(at) : kind === "yield" && groundless.has(at));
+  const denied = (/** @type {Point} */ { at, kind }) => (kind === "violation" ? at < judged && !broken.has(at) : kind === "adopt" && unjustifiedAccepts.has(at));
   const kept = points.some(denied) ? points.filter((point) => !denied(point)) : points;
   const more = [...broken.values()]
     .filter(({ at }) => !kept.slice(pointsUpTo(kept, at - 1), pointsUpTo(kept, at)).some(({ kind }) => kind === "violation"))

@@ -36,8 +36,8 @@ export interface EventEntry {
   say: Sentence[];
 }
 
-/** The caption for a kind of turning point, used if `when` matches. */
-export interface TurnEntry {
+/** The caption for a kind of key moment, used if `when` matches. */
+export interface CaptionTemplate {
   when?: Record<string, string | boolean>;
   text: string;
   label: string;
@@ -51,7 +51,7 @@ export interface Catalogue {
   header: Record<string, string>;
   events: Record<string, EventEntry>;
   plain: { fields: Record<string, { logged: string; shown: string }[]> };
-  turns: { numbers: string[]; kinds: Record<string, TurnEntry[]> };
+  key_moments: { numbers: string[]; kinds: Record<string, CaptionTemplate[]> };
 }
 
 /* --- what the reducer folds to ------------------------------------------------ */

@@ -7,7 +7,7 @@
 import { luckyReads } from "../lessons/challenge/reads.js";
 import { luckyHeadline } from "../lessons/challenge/words.js";
 import { shownChallenge } from "../state/challenges.js";
-import { turnAt, turnsOf } from "../ring/key_moments.js";
+import { keyMomentAt } from "../ring/key_moments/index.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { showEvidence } from "./operations/index.js";
 import { viewOf } from "./operations/moment.js";
@@ -18,9 +18,9 @@ const SHORT_CHARS = 100;
 
 /** Return whether the current key moment is the violation that the headline names. @param {App} app */
 function isAtMain(app) {
-  const [view, turns] = [viewOf(app), turnsOf(app)];
-  const { kind, at } = turns[turnAt(turns, app.cursor)];
-  return kind === "violation" && view.positionAt(at) === view.run.main?.at;
+  const view = viewOf(app);
+  const { kind, at } = keyMomentAt(app, app.cursor);
+  return kind === "violation" && at !== null && view.positionAt(at) === view.run.main?.at;
 }
 
 /** Return the main violation and its headline. The challenge on reads explains a correct value itself. @param {App} app */

@@ -9,7 +9,8 @@
 import { sceneOf } from "../state/learn.js";
 import { sameValue } from "../log/lines.js";
 import { proposersOf } from "./proposers.js";
-import { captionOf, turnAt, turnsOf } from "./key_moments.js";
+import { captionOf } from "./key_moments/captions.js";
+import { keyMomentAt } from "./key_moments/index.js";
 
 /**
  * @typedef {object} Attention
@@ -17,8 +18,8 @@ import { captionOf, turnAt, turnsOf } from "./key_moments.js";
  * @property {(shown: Message[]) => string[] | null} nodes the nodes that stay bright beside these messages; null for all
  */
 
-/** Captions of these turning points are about the whole cluster. */
-const GENERAL_TURNS = new Set(["start", "step", "wall", "heal", "changing", "all_learned", "violation"]);
+/** Captions of these key moments are about the whole cluster. */
+const GENERAL_KINDS = new Set(["start", "step", "partition", "heal", "changing", "all_learned", "violation"]);
 const NODE_FAULTS = new Set(["kill", "stop", "power_loss", "pause"]);
 
 /**
@@ -48,20 +49,19 @@ export function attentionOf(app, view, moving) {
         message.held ? count(message) >= Math.min(focus.length, 2) && count(message) > 0 : moving || count(message) > 0,
     };
   }
-  const turns = turnsOf(app);
-  const turn = turns[turnAt(turns, app.cursor)];
-  // A beat and the details describe the event at the cursor; the stage describes the last turning point.
+  const moment = keyMomentAt(app, app.cursor);
+  // A beat and the details describe the event at the cursor; the stage describes the last key moment.
   const byEvent = beat !== undefined || app.details;
-  const at = byEvent ? app.cursor : turn.at;
-  if (at < 0) return { nodes: () => null, mentions: () => true };
+  const at = byEvent ? app.cursor : moment.at;
+  if (at === null || at < 0) return { nodes: () => null, mentions: () => true };
   const line = timeline.line(at);
   const named = byEvent
     ? []
-    : captionOf(app, turn).parts.flatMap((part) => (typeof part === "string" ? (part.match(/\bn\d+\b/g) ?? []) : []));
+    : captionOf(app, moment).parts.flatMap((part) => (typeof part === "string" ? (part.match(/\bn\d+\b/g) ?? []) : []));
   const faulty = NODE_FAULTS.has(line.fault) && Array.isArray(line.targets) ? line.targets : [];
   const subjects = [line.of ?? line.node, ...faulty, ...named].filter((node) => timeline.lanes.includes(node));
   const ballot = line.ballot ?? line.accepted?.ballot ?? proposersOf(view)[line.node]?.ballot;
-  const isGeneral = subjects.length === 0 || ((!byEvent || turn.at === at) && GENERAL_TURNS.has(turn.kind));
+  const isGeneral = subjects.length === 0 || ((!byEvent || moment.at === at) && GENERAL_KINDS.has(moment.kind));
   // While the user runs the cluster or steps through events, every node matters.
   const showsAll =
     moving || isGeneral || (beat === undefined && (app.details || app.mode === "live" || app.mode === "sandbox"));
@@ -73,7 +73,8 @@ export function attentionOf(app, view, moving) {
       if (held && app.mode === "sandbox" && !byEvent) return flight.kind !== "learn";
       if (place === timeline.flightAt[at] || (ballot !== undefined && flight.ballot === ballot && !obsolete))
         return true;
-      if (held) return beat === undefined && flight.holds.some(({ from }) => from >= turn.at && from <= app.cursor);
+      if (held)
+        return beat === undefined && flight.holds.some(({ from }) => from >= (moment.at ?? 0) && from <= app.cursor);
       return showsAll || (!obsolete && (subjects.includes(flight.source) || subjects.includes(flight.to)));
     },
     nodes: (shown) =>

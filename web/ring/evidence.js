@@ -97,7 +97,7 @@ export function evidenceOf(app, geo) {
     const isRepeat =
       flights.length > 0 && evidence.some((other) => other.node === node && other.rows[0]?.text === rows[0].text);
     const repeatNote = isRepeat ? texts.sentAgain : "";
-    const note = timeline.groundless.has(at) ? violationLabel(timeline, at, violation) : repeatNote;
+    const note = timeline.unjustifiedAccepts.has(at) ? violationLabel(timeline, at, violation) : repeatNote;
     evidence.push({
       node,
       spot,

@@ -52,7 +52,7 @@ export function paceOf(timeline) {
 
 /** @param {Pace} pace @param {Timeline} timeline */
 function extend(pace, timeline) {
-  const { core, length, flightAt, head, ours } = timeline;
+  const { core, length, flightAt, head, inRun } = timeline;
   if (pace.ms.length < length) {
     const wider = new Float64Array(Math.max(length, nextCapacity(pace.ms.length)));
     wider.set(pace.ms);
@@ -81,7 +81,7 @@ function extend(pace, timeline) {
       const gapMs = pace.backlog > MAX_BACKLOG ? BACKLOG_MS : RECEIVED_MS;
       now = Math.max(now + gapMs, ms[sent[flight]] + FLIGHT_MS);
     } else if (pace.backlog > MAX_BACKLOG && timeline.eventOf(at) === "state_persisted") now += BACKLOG_MS;
-    else if (ours[at]) now += TAKES_MS[timeline.eventOf(at)] ?? 0;
+    else if (inRun[at]) now += TAKES_MS[timeline.eventOf(at)] ?? 0;
     ms[at] = now;
   }
   pace.count = length;

@@ -1,7 +1,7 @@
 // Renders a caption's parts. Proposed values are underlined in their colour, so that a user's text cannot pass for ours.
 
 /** @import {Timeline} from "../log/timeline.js" */
-/** @import {Part} from "./key_moments.js" */
+/** @import {Part} from "./key_moments/captions.js" */
 
 import { skippedTerms } from "../learn/glossary.js";
 import { withTerms } from "../learn/terms.js";

@@ -49,7 +49,7 @@ export function mistakesOf(timeline, violation) {
  */
 export function violationLabel({ catalogue, verdict }, at, shown) {
   const rule = [shown, ...(verdict?.violations ?? [])].find((one) => one?.at === at)?.rule;
-  return catalogue.turns.kinds.violation.find(({ when }) => when === undefined || when.rule === rule)?.label ?? "";
+  return catalogue.key_moments.kinds.violation.find(({ when }) => when === undefined || when.rule === rule)?.label ?? "";
 }
 
 /**

@@ -2,26 +2,26 @@
 // commands all take it from here.
 //
 // The stage shows the instance of the last key moment. In a live run, that is the instance of the latest
-// client request, because key_moments.js leaves out what happens in other instances, except violations.
+// client request, because the key moments leave out what happens in other instances, except violations.
 // A Multi-Paxos timeline has only one slot; multi/route.js selects it.
 
 /** @import {App} from "../state/app.js" */
 /** @import {Timeline} from "../log/timeline.js" */
-/** @import {Turn} from "./key_moments.js" */
+/** @import {KeyMoment} from "./key_moments/key_moment.js" */
 
 import { followedInstance } from "../log/timeline.js";
 import { currentInstance } from "../state/app.js";
 import { sceneOf } from "../state/learn.js";
 import { isFollowing } from "../state/playback.js";
-import { turnAt, turnsOf } from "./key_moments.js";
+import { keyMomentAt, keyMomentIndexAt, keyMomentsOf } from "./key_moments/index.js";
 import { violationAt } from "./proofs.js";
 
 /** Return whether the subject is the event at the cursor, as in a lesson's beat, in a proof and in Details. @param {App} app */
 const showsEvent = (app) =>
   (app.details && !isFollowing(app)) || sceneOf(app)?.scene !== undefined || violationAt(app) !== null;
 
-/** Return the instance that a key moment is about, or 0 if it is about the whole cluster. @param {Timeline} timeline @param {Turn} turn */
-const instanceOfTurn = (timeline, { at }) => (at < 0 ? 0 : timeline.instanceOf(at));
+/** Return the instance that a key moment is about, or 0 if it is about the whole cluster. @param {Timeline} timeline @param {KeyMoment} moment */
+const instanceOfMoment = (timeline, { at }) => (at === null ? 0 : timeline.instanceOf(at));
 
 /** Return the instance from before a live run, if it is shown because the run has had no request yet. @param {App} app */
 export function earlierInstance(app) {
@@ -39,23 +39,25 @@ export function shownInstance(app) {
   if (earlier !== undefined) return earlier;
   const current = currentInstance(app);
   if (timeline === null || timeline.multi || app.instance !== 0 || showsEvent(app)) return current;
-  const turns = turnsOf(app);
-  const place = turnAt(turns, app.cursor);
-  const own = instanceOfTurn(timeline, turns[place]) || followedInstance(timeline, app.cursor);
+  const moments = keyMomentsOf(app);
+  const place = keyMomentIndexAt(app, app.cursor);
+  const own = instanceOfMoment(timeline, moments[place]) || followedInstance(timeline, app.cursor);
   if (own !== 0) return own;
   // A scenario's step announces what follows, so the ring goes ahead to the instance of the next key moment.
-  const [last, next] = turns
+  const [last, next] = moments
     .slice(place, place + 2)
-    .map((turn) => instanceOfTurn(timeline, turn) || timeline.current[turn.rest]);
+    .map((moment) => instanceOfMoment(timeline, moment) || timeline.current[moment.stopAt]);
   return next === current ? current : last || current;
 }
 
 /** Return the key moment whose caption is shown: the last one that is not about another instance. @param {App} app */
-export function shownTurn(app) {
+export function shownKeyMoment(app) {
   const timeline = /** @type {Timeline} */ (app.timeline);
-  const lastOf = (/** @type {Turn[]} */ turns) => turns[turnAt(turns, app.cursor)];
-  const [turn, instance] = [lastOf(turnsOf(app)), shownInstance(app)];
-  return [0, instance].includes(instanceOfTurn(timeline, turn)) ? turn : lastOf(turnsOf({ timeline, instance }));
+  const moment = keyMomentAt(app, app.cursor);
+  const instance = shownInstance(app);
+  return [0, instance].includes(instanceOfMoment(timeline, moment))
+    ? moment
+    : keyMomentAt({ timeline, instance }, app.cursor);
 }
 
 /**

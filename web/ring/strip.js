@@ -3,40 +3,42 @@
 
 /** @import {App} from "../state/app.js" */
 /** @import {Timeline} from "../log/timeline.js" */
-/** @import {Turn} from "./key_moments.js" */
+/** @import {Part} from "./key_moments/captions.js" */
+/** @import {KeyMoment} from "./key_moments/key_moment.js" */
 
 import { isAsking } from "../state/learn.js";
 import { shortText, styleOf } from "../log/values.js";
 import { html, nothing, svg } from "../vendor/lit-html/lit-html.js";
-import { TURN_SIGNS, pathOf } from "../spacetime/points.js";
+import { KEY_MOMENT_SIGNS, pathOf } from "../spacetime/points.js";
 import { pinsOf } from "./proofs.js";
-import { captionOf, turnAt, turnsOf } from "./key_moments.js";
+import { captionOf } from "./key_moments/captions.js";
+import { keyMomentIndexAt, keyMomentsOf } from "./key_moments/index.js";
 import { stage as texts } from "./words.js";
 
 /** How many key moments are visible at once. */
 const IN_SIGHT = 11;
 /** The key moments that only a Multi-Paxos slot has, and whose signs they borrow. @type {Record<string, string>} */
-const SLOT_SIGNS = { election: "stuck", prepare: "propose", snapshot_installed: "learned", epoch_started: "start", leader_resigned: "yield", leases_timed_out: "yield", command_completed: "answered", commands_answered: "answered" };
+const SLOT_SIGNS = { election: "stuck", prepare: "propose", snapshot_installed: "learned", epoch_started: "start", leader_resigned: "adopt", leases_timed_out: "adopt", command_completed: "answered", commands_answered: "answered" };
 /** The same for the key moments of both protocols that have no sign. @type {Record<string, string>} */
 const BORROWED_SIGNS = { disk: "kill", refused: "kill", rejected: "stuck", retries: "stuck" };
 /** The same for the key moments that only real nodes have. @type {Record<string, string>} */
-const REAL_SIGNS = { cutting: "wall", leaking: "wall", healing: "heal", crashing: "kill", stopping: "kill", restarting: "restart", pausing: "pause", resuming: "resume", delayed: "step" };
+const REAL_SIGNS = { cutting: "partition", leaking: "partition", healing: "heal", crashing: "kill", stopping: "kill", restarting: "restart", pausing: "pause", resuming: "resume", delayed: "step" };
 
-/** @param {App} app @param {{turn: (turn: Turn) => void}} act */
+/** @param {App} app @param {{goToKeyMoment: (moment: KeyMoment) => void}} act */
 export function strip(app, act) {
-  const turns = turnsOf(app);
-  const now = turnAt(turns, app.cursor);
-  const from = Math.max(Math.min(now - Math.floor(IN_SIGHT * 0.6), turns.length - IN_SIGHT), 0);
-  const shown = turns.slice(from, from + IN_SIGHT);
-  const after = turns.length - from - shown.length;
-  const pins = [...pinsOf(app)].map(([at, number]) => ({ number, place: turnAt(turns, at) }));
+  const moments = keyMomentsOf(app);
+  const now = keyMomentIndexAt(app, app.cursor);
+  const from = Math.max(Math.min(now - Math.floor(IN_SIGHT * 0.6), moments.length - IN_SIGHT), 0);
+  const shown = moments.slice(from, from + IN_SIGHT);
+  const after = moments.length - from - shown.length;
+  const pins = [...pinsOf(app)].map(([at, number]) => ({ number, place: keyMomentIndexAt(app, at) }));
   return html`
     <nav class="strip" aria-label=${texts.strip}>
       ${from === 0 ? nothing : html`<span class="beyond">${texts.earlier(from)}</span>`}
       <ol class="plain">
-        ${shown.map((turn, index) => html`<li class=${from + index <= now ? "been" : ""}>
+        ${shown.map((moment, index) => html`<li class=${from + index <= now ? "been" : ""}>
           ${pins.filter(({ place }) => place === from + index).map(({ number }) => html`<span class="number" aria-hidden="true">${number}</span>`)}
-          ${point(app, turn, from + index, now, act)}
+          ${point(app, moment, from + index, now, act)}
         </li>`)}
       </ol>
       ${after === 0 ? nothing : html`<span class="beyond">${texts.later(after)}</span>`}
@@ -44,26 +46,26 @@ export function strip(app, act) {
   `;
 }
 
-/** @param {App} app @param {Turn} turn @param {number} place @param {number} now @param {{turn: (turn: Turn) => void}} act */
-function point(app, turn, place, now, act) {
-  if (place > now) return html`<button class="turn-button" aria-label=${texts.toCome} @click=${() => act.turn(turn)}><svg viewBox="-12 -12 24 24" aria-hidden="true"><circle class="ahead" r="4" /></svg></button>`;
+/** @param {App} app @param {KeyMoment} moment @param {number} place @param {number} now @param {{goToKeyMoment: (moment: KeyMoment) => void}} act */
+function point(app, moment, place, now, act) {
+  if (place > now) return html`<button class="moment-button" aria-label=${texts.toCome} @click=${() => act.goToKeyMoment(moment)}><svg viewBox="-12 -12 24 24" aria-hidden="true"><circle class="ahead" r="4" /></svg></button>`;
   const timeline = /** @type {Timeline} */ (app.timeline);
-  const caption = captionOf(app, turn);
+  const caption = captionOf(app, moment);
   const value = caption.label.find((part) => typeof part !== "string");
-  const colour = turn.kind === "violation" ? "bad" : turn.kind === "chosen" && value !== undefined ? `v${styleOf(timeline.values, value.value).index}` : "";
+  const colour = moment.kind === "violation" ? "bad" : moment.kind === "chosen" && value !== undefined ? `v${styleOf(timeline.values, value.value).index}` : "";
   const label = place === now && isAsking(app) ? texts.asking : text(caption.label);
-  const sign = TURN_SIGNS[BORROWED_SIGNS[turn.kind] ?? SLOT_SIGNS[turn.kind] ?? REAL_SIGNS[turn.change ?? turn.kind] ?? turn.kind];
+  const sign = KEY_MOMENT_SIGNS[BORROWED_SIGNS[moment.kind] ?? SLOT_SIGNS[moment.kind] ?? REAL_SIGNS[moment.change ?? moment.kind] ?? moment.kind];
   return html`
-    <button class="turn-button" aria-current=${place === now ? "step" : "false"} aria-label=${label === "" ? text(caption.parts) : label} @click=${() => act.turn(turn)}>
+    <button class="moment-button" aria-current=${place === now ? "step" : "false"} aria-label=${label === "" ? text(caption.parts) : label} @click=${() => act.goToKeyMoment(moment)}>
       <svg class="sign" viewBox="-7.5 -7.5 15 15" aria-hidden="true">
-        ${sign.parts.map((part) => svg`<path opacity=${turn.change ? 0.5 : nothing} class="turn ${colour}${part.filled ? "" : "outline"}" d=${pathOf(part, 0, 0)} />`)}
+        ${sign.parts.map((part) => svg`<path opacity=${moment.change ? 0.5 : nothing} class="moment-sign ${colour}${part.filled ? "" : "outline"}" d=${pathOf(part, 0, 0)} />`)}
       </svg>
-      <span class="turn-name">${label}</span>
+      <span class="moment-name">${label}</span>
     </button>
   `;
 }
 
-/** @param {import("./key_moments.js").Part[]} parts */
+/** @param {Part[]} parts */
 export function text(parts) {
   return parts.map((part) => (typeof part === "string" ? part : shortText(part.value))).join("");
 }

@@ -8,7 +8,8 @@ import * as change from "../state/app.js";
 import { isAdvancing, reached } from "../state/cursor.js";
 import { isFollowing, isPlaying } from "../state/playback.js";
 import { lineAt, paceOf, restMs } from "./pace.js";
-import { captionOf, repeatsEnd, turnAt, turnsOf } from "./key_moments.js";
+import { captionOf } from "./key_moments/captions.js";
+import { endOfRepeats, keyMomentAt, keyMomentIndexAt, keyMomentsOf } from "./key_moments/index.js";
 
 const calm = matchMedia("(prefers-reduced-motion: reduce)");
 
@@ -30,12 +31,12 @@ function isRunning(app) {
   return !calm.matches && change.isStaged(app) && isAdvancing(app);
 }
 
-/** Return the key moment that playback has already passed when it enters a Multi-Paxos slot, or -1. @param {App} app */
+/** Return the index of the key moment that playback has already passed when it enters a Multi-Paxos slot, or null. @param {App} app */
 function captionBehind(app) {
-  const turns = turnsOf(app);
-  const place = turnAt(turns, app.cursor);
   const view = app.timeline?.multi;
-  return view && app.cursor > 0 && view.positionAt(turns[place].at) < view.momentAt(app.cursor) ? place : -1;
+  if (!view || app.cursor <= 0) return null;
+  const { at } = keyMomentAt(app, app.cursor);
+  return at === null || view.positionAt(at) < view.momentAt(app.cursor) ? keyMomentIndexAt(app, app.cursor) : null;
 }
 
 /** Return the speed factor needed to catch up with a live run. @param {Float64Array} ms @param {number} now */
@@ -45,8 +46,7 @@ function catchingUp(ms, now) {
 
 /** Return the time that it takes to read the caption at the cursor. @param {App} app */
 export function readingMs(app) {
-  const turns = turnsOf(app);
-  const { parts } = captionOf(app, turns[turnAt(turns, app.cursor)]);
+  const { parts } = captionOf(app, keyMomentAt(app, app.cursor));
   return READ_MS + parts.join(" ").split(" ").length * WORD_MS;
 }
 
@@ -57,8 +57,8 @@ export function makeTime({ get, update }, paint) {
   let now = 0;
   let last = 0;
   let reading = 0;
-  /** The index of the last key moment at which playback paused. */
-  let read = -1;
+  /** The index of the last key moment at which playback paused. @type {number | null} */
+  let read = null;
   let waiting = false;
   /** The run that `now` refers to. @type {unknown} */
   let shown = null;
@@ -102,22 +102,25 @@ export function makeTime({ get, update }, paint) {
     if (app.slotWanted !== null) return ask();
     const painted = now;
     if (reading > 0) reading -= passed;
-    else now = Math.max(now + passed, ms[repeatsEnd(app)] ?? 0);
+    else {
+      const repeatsEnd = endOfRepeats(app);
+      now = repeatsEnd === null ? now + passed : Math.max(now + passed, ms[repeatsEnd]);
+    }
     // The next event of a Multi-Paxos slot may be far ahead, so do not wait for it before changing slots.
     const exit = (app.playback.to >= ms.length ? change.slotExit(app)?.cursor : undefined) ?? Infinity;
     const leaves = exit === app.cursor;
-    const turns = turnsOf(app);
-    const place = turnAt(turns, app.cursor);
-    const { rest } = turns[place];
+    const moments = keyMomentsOf(app);
+    const place = keyMomentIndexAt(app, app.cursor);
+    const { stopAt } = moments[place];
     // Do not pause for captions on the way to a requested moment.
     const readsCaptions = app.playback.state === "playing";
-    if (readsCaptions && place !== read && app.cursor >= rest) {
+    if (readsCaptions && place !== read && app.cursor >= stopAt) {
       read = place;
       reading = readingMs(app);
     }
     if (leaves) now = Math.min(now, restMs(ms, app.cursor));
     // Many events take no stage time, so one frame could otherwise pass over a caption.
-    const nextStop = app.cursor < rest ? rest : (turns[place + 1]?.rest ?? Infinity);
+    const nextStop = app.cursor < stopAt ? stopAt : (moments[place + 1]?.stopAt ?? Infinity);
     const stop = reading > 0 ? app.cursor : nextStop;
     const limit = readsCaptions ? Math.min(stop, exit) : exit;
     const at = leaves ? app.cursor + Number(reading <= 0 && now >= restMs(ms, app.cursor)) : Math.min(lineAt(ms, now), limit);

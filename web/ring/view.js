@@ -4,7 +4,7 @@
 /** @import {App} from "../state/app.js" */
 /** @import {Timeline} from "../log/timeline.js" */
 /** @import {Violation} from "../log/verdict.js" */
-/** @import {Turn} from "./key_moments.js" */
+/** @import {KeyMoment} from "./key_moments/key_moment.js" */
 
 import { narrate } from "../log/narration.js";
 import { overlapWarning, sizesText } from "../log/quorum_wording.js";
@@ -17,15 +17,16 @@ import { words } from "../words.js";
 import { describeCuts } from "./partitions.js";
 import { styledParts } from "./parts.js";
 import { violationAt, provedBy } from "./proofs.js";
-import { shownTurn } from "./shown_instance.js";
+import { shownKeyMoment } from "./shown_instance.js";
 import { speedControl } from "./speed.js";
 import { strip } from "./strip.js";
-import { captionOf, turnAt, turnsOf } from "./key_moments.js";
+import { captionOf } from "./key_moments/captions.js";
+import { keyMomentIndexAt, keyMomentsOf } from "./key_moments/index.js";
 import { stage as texts } from "./words.js";
 
 /**
  * @typedef {object} StageActs
- * @property {(turn: Turn) => void} turn go to a key moment
+ * @property {(moment: KeyMoment) => void} goToKeyMoment
  * @property {(at: number) => void} proof go to an event that is evidence of a violation; the violation stays selected
  * @property {() => void} back
  * @property {() => void} next
@@ -68,7 +69,7 @@ export function stage(app, act, { picker, grid, gridPlace, clients, headline, as
 const isOwnCluster = ({ mode }) => mode === "live" || mode === "sandbox";
 
 /** A sandbox or a live cluster has nothing to play until the user gives a command. @param {App} app */
-const isIdle = (app) => isOwnCluster(app) && turnsOf(app).length === 1;
+const isIdle = (app) => isOwnCluster(app) && keyMomentsOf(app).length === 1;
 
 /** Return the ring's accessible name, which says which nodes vote and which cannot reach each other. @param {App} app */
 function ringName({ timeline, cursor }) {
@@ -122,13 +123,13 @@ function entered({ key, target }) {
 /** @param {App} app @param {StageActs} act @param {string} hint @param {unknown} clients @param {unknown} headline */
 function sentence(app, act, hint, clients, headline) {
   const timeline = /** @type {Timeline} */ (app.timeline);
-  const turns = turnsOf(app);
-  const place = turnAt(turns, app.cursor);
-  const caption = captionOf(app, shownTurn(app));
+  const moments = keyMomentsOf(app);
+  const place = keyMomentIndexAt(app, app.cursor);
+  const caption = captionOf(app, shownKeyMoment(app));
   const violation = violationAt(app);
   const predict = timeline.run?.predict;
-  const last = place === turns.length - 1 && app.cursor >= turns[place].rest && slotExit(app) === null;
-  const first = place === 0 && app.cursor <= turns[0].rest && (app.staysInSlot || !timeline.multi?.turnAcross(turns, app.cursor, -1));
+  const last = place === moments.length - 1 && app.cursor >= moments[place].stopAt && slotExit(app) === null;
+  const first = place === 0 && app.cursor <= moments[0].stopAt && (app.staysInSlot || !timeline.multi?.keyMomentInOtherSlot(app, -1));
   const asks = place === 0 && predict && !isOwnCluster(app) && (timeline.multi === null || timeline.multi.run.log.rankOf(timeline.multi.slot) === 0);
   const preview = partitionPreview(app, timeline.members);
   const say = html`<p class="say" id="say" data-kind=${caption.kind} ?data-idle=${isIdle(app) && preview === null}><span>${preview ?? headline ?? styledParts(timeline, caption.parts)}</span></p>`;

@@ -233,7 +233,7 @@ async function story({ timeline, cursor }) {
   const places = [];
   for (let at = 0; at < count; at += 1) {
     const level = timeline.level(at);
-    if (timeline.ours[at] && (level === "story" || (details && level === "detail"))) places.push(at);
+    if (timeline.inRun[at] && (level === "story" || (details && level === "detail"))) places.push(at);
   }
   const shownPlaces = places.slice(0, ROWS_MOST);
   const lines = [];

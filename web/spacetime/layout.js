@@ -89,7 +89,7 @@ function extendedLayout(timeline, name, instance, slotsPerMs) {
 }
 
 /** @param {Timeline} timeline @param {Growing} grown @param {number} instance @param {number} rest the last event that does not only close the log */
-function extend({ core, length, ours, ms }, grown, instance, rest) {
+function extend({ core, length, inRun, ms }, grown, instance, rest) {
   if (length > grown.x.length) {
     const capacity = Math.max(length, nextCapacity(grown.x.length));
     for (const name of /** @type {const} */ (["x", "place"])) {
@@ -105,7 +105,7 @@ function extend({ core, length, ours, ms }, grown, instance, rest) {
   const { x, place, shown, slotsPerMs } = grown;
   const mostX = slotsPerMs > 0 ? ms[rest] * slotsPerMs + STEP : 0;
   for (let at = grown.count; at < length; at += 1) {
-    const seen = ours[at] === 1 && (instance === 0 || of[at] === 0 || of[at] === instance);
+    const seen = inRun[at] === 1 && (instance === 0 || of[at] === 0 || of[at] === instance);
     shown[at] = seen ? 1 : 0;
     if (slotsPerMs > 0) {
       x[at] = place[at] = Math.min(ms[at] * slotsPerMs, mostX);

@@ -27,13 +27,13 @@ const BOX = [[-3.2, -3.2], [3.2, -3.2], [3.2, 3.2], [-3.2, 3.2]];
 export const POINT_SIGNS = {
   propose: { parts: [solid([-4, -3], [4, -3], [0, 4])] },
   quorum: { parts: [solid([0, -4.4], [4.4, 0], [0, 4.4], [-4.4, 0])] },
-  yield: { parts: [hollow(...BOX), solid([0, -3.2], [3.2, -3.2], [3.2, 3.2], [0, 3.2])] },
+  adopt: { parts: [hollow(...BOX), solid([0, -3.2], [3.2, -3.2], [3.2, 3.2], [0, 3.2])] },
   chosen: { parts: [solid(...BOX)] },
   learned: { parts: [hollow(...round(4.2)), solid(...round(1.6))] },
   all_learned: { parts: [solid(...round(3.8))] },
   kill: { parts: [line([-3.2, -3.2], [3.2, 3.2]), line([3.2, -3.2], [-3.2, 3.2])] },
   restart: { parts: [line(...round(3.4, 0.1, 0.85)), solid([0.6, -3.4], [5, -4.6], [4.4, -0.4])] },
-  wall: { parts: [line([-5, 3.5], [-2, -3.5]), line([-1.5, 3.5], [1.5, -3.5]), line([2, 3.5], [5, -3.5])] },
+  partition: { parts: [line([-5, 3.5], [-2, -3.5]), line([-1.5, 3.5], [1.5, -3.5]), line([2, 3.5], [5, -3.5])] },
   heal: { parts: [line([-5.4, 3.5], [-2.4, -3.5]), line([-1.4, 0], [1.4, 0]), line([2.4, 3.5], [5.4, -3.5])] },
   pause: { parts: [line([-2, -3.5], [-2, 3.5]), line([2, -3.5], [2, 3.5])] },
   resume: { parts: [solid([-3, -4], [4, 0], [-3, 4])] },
@@ -41,7 +41,7 @@ export const POINT_SIGNS = {
 };
 
 /** The signs of the strip below the ring, which has four more kinds of key moment. @type {Record<string, PointSign>} */
-export const TURN_SIGNS = {
+export const KEY_MOMENT_SIGNS = {
   ...POINT_SIGNS,
   start: { parts: [line([-3, -4], [-3, 4]), line([-3, 0], [4, 0])] },
   answered: { parts: [solid([-4, 3], [4, 3], [0, -4])] },

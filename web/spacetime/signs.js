@@ -2,13 +2,13 @@
 
 import { reworded } from "../log/quorum_wording.js";
 import { STROKES } from "./arrows.js";
-import { TURN_SIGNS, pathOf } from "./points.js";
+import { KEY_MOMENT_SIGNS, pathOf } from "./points.js";
 import { html, svg } from "../vendor/lit-html/lit-html.js";
 import { words } from "../words.js";
 
 /** A key moment's sign, in the colour of the surrounding text. @param {string} kind */
 export function wordPicture(kind) {
-  const pictures = TURN_SIGNS[kind].parts.map((part) =>
+  const pictures = KEY_MOMENT_SIGNS[kind].parts.map((part) =>
     part.filled
       ? svg`<path fill="currentColor" d=${pathOf(part, 0, 0)} />`
       : svg`<path fill="none" stroke="currentColor" stroke-width="1.6" d=${pathOf(part, 0, 0)} />`,
@@ -24,12 +24,12 @@ export function voter(node, standing) {
 /** The legend. Each sign is drawn as it is in the views. @param {import("../log/timeline.js").Timeline | null} timeline */
 export function legend(timeline) {
   const point = (/** @type {string} */ kind) =>
-    TURN_SIGNS[kind].parts.map((part) => svg`<path class=${kind === "violation" ? "bad" : part.filled ? "" : "stroke"} d=${pathOf(part, 17, 8)} />`);
+    KEY_MOMENT_SIGNS[kind].parts.map((part) => svg`<path class=${kind === "violation" ? "bad" : part.filled ? "" : "stroke"} d=${pathOf(part, 17, 8)} />`);
   /** @type {Record<string, string>} */
   const signs = { ...words.signs, ...timeline?.multi?.words.signs };
   return [
     signList(words.legend, SIGNS.map(([name, picture]) => [picture, reworded(timeline, signs[name])])),
-    signList(words.legendOfStrip, Object.keys(TURN_SIGNS).map((kind) => [point(kind), reworded(timeline, words.points[kind])])),
+    signList(words.legendOfStrip, Object.keys(KEY_MOMENT_SIGNS).map((kind) => [point(kind), reworded(timeline, words.points[kind])])),
     signList(words.legendZoomedOut, ZOOMED_OUT.map(([name, picture]) => [picture, signs[name]])),
     html`<h3>${words.legendOfMeters}</h3>
       <ul class="legend plain columns small" aria-label=${words.legendOfMeters}>

@@ -390,7 +390,7 @@ function caption(timeline, at) {
     case "pushes":
       return words.pushes(text(), false);
     case "yields":
-      return words.pushes(text(), !timeline.groundless.has(at));
+      return words.pushes(text(), !timeline.unjustifiedAccepts.has(at));
     case "learn":
       return text();
     case "stuck":

@@ -318,7 +318,7 @@ export function stepped(app, direction) {
 
 /** @param {App} app @param {number} at */
 function stopsAt({ timeline, filter, instance }, at) {
-  if (timeline === null || !timeline.ours[at]) return false;
+  if (timeline === null || !timeline.inRun[at]) return false;
   const about = timeline.instanceOf(at);
   return timeline.rank[at] <= RANK[filter.level] && (instance === 0 || about === 0 || about === instance);
 }

@@ -2,7 +2,7 @@
 
 /**
  * @typedef {"play" | "next" | "previous" | "nextPoint" | "previousPoint" | "first" | "last" | "fit" | "in" | "out" | "panLeft" | "panRight"
- *   | "future" | "causes" | "axis" | "help" | "close" | "message" | "now" | "split" | "propose" | "kill" | "find" | "details" | "fullScreen" | "why" | "nextTurn" | "previousTurn" | "nextEvent" | "previousEvent" | "slower" | "faster"} Command
+ *   | "future" | "causes" | "axis" | "help" | "close" | "message" | "now" | "split" | "propose" | "kill" | "find" | "details" | "fullScreen" | "why" | "nextKeyMoment" | "previousKeyMoment" | "nextEvent" | "previousEvent" | "slower" | "faster"} Command
  */
 
 /** @type {Record<string, Command>} */
@@ -39,7 +39,7 @@ export const KEYS = {
 };
 
 /** The arrows step through captions. The stage has a caption for each key moment, and the details have one for each event. @type {Partial<Record<Command, Command>>} */
-const ON_STAGE = { next: "nextTurn", previous: "previousTurn", nextPoint: "nextTurn", previousPoint: "previousTurn" };
+const ON_STAGE = { next: "nextKeyMoment", previous: "previousKeyMoment", nextPoint: "nextKeyMoment", previousPoint: "previousKeyMoment" };
 
 /** These step by event in both views. @type {Partial<Record<Command, Command>>} */
 const BY_EVENT = { nextEvent: "next", previousEvent: "previous" };

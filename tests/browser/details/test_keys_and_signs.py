@@ -9,8 +9,8 @@ from paxos.events import CATALOGUE
 from tests.support.web.page import Visit, awaited, settled
 
 _SIGNS = """async () => {
-    const { TURN_SIGNS, pathOf } = await import("./spacetime/points.js");
-    return Object.values(TURN_SIGNS).map(({ parts }) => parts.map(part => pathOf(part, 0, 0)).join());
+    const { KEY_MOMENT_SIGNS, pathOf } = await import("./spacetime/points.js");
+    return Object.values(KEY_MOMENT_SIGNS).map(({ parts }) => parts.map(part => pathOf(part, 0, 0)).join());
 }"""
 _DRAWN = "all => all.map(sign => [...sign.querySelectorAll('path')].map(one => one.getAttribute('d')).join())"
 
@@ -65,4 +65,4 @@ def test_labels_use_standard_terms(visit: Visit) -> None:
     expect(page.locator("#sheet-title")).to_have_text("Shortcuts and legend")
     expect(page.locator("#now-title")).to_contain_text("Partitioned")
     for label in ("unjustified Accept", "wrong Promise"):
-        assert f"'label': '{label}'" in str(CATALOGUE["turns"])
+        assert f"'label': '{label}'" in str(CATALOGUE["key_moments"])

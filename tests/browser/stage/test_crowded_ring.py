@@ -54,7 +54,7 @@ def test_released_retries_share_an_arrow_until_they_arrive(visit):
 
 def test_playback_passes_over_the_retries(visit):
     page = visit(f"#sandbox={packed(HELD_ACCEPTS)}", details=False, reduced_motion="no-preference")
-    page.locator(".turn-button").nth(3).click()
+    page.locator(".moment-button").nth(3).click()
     expect(page.locator("#say")).to_have_attribute("data-kind", "stuck")
     page.evaluate("""() => {
         window.promises = new Set();

@@ -32,6 +32,6 @@ def test_minority_gets_its_majority_only_while_the_partition_is_drawn_as_healing
         if kind == "all_learned":
             break
     assert drawn["chosen"] == drawn["stuck"] == (1, 0)
-    assert drawn["changing"] == drawn["yield"] == drawn["answered"] == (0, 1)
+    assert drawn["changing"] == drawn["adopt"] == drawn["answered"] == (0, 1)
     page.keyboard.press("End")
     expect(page.locator(", ".join(lines))).to_have_count(0)

@@ -84,7 +84,7 @@ class TestWelcome:
         frames = " ".join(page.evaluate("[...window.ringTexts]"))
         assert "Accept(lemon)" in frames
         assert [detail for detail in DETAILS if re.search(detail, frames)] == []
-        page.locator(".turn-button").nth(2).click()
+        page.locator(".moment-button").nth(2).click()
         page.locator(".welcome .close").click()
         for detail in (r"\d\.n\d", "timeout", "Instance"):
             expect(page.locator("#ring")).to_contain_text(re.compile(detail))
@@ -93,12 +93,12 @@ class TestWelcome:
         page = visit(details=False, reduced_motion="reduce")
         expect_moment(page, "all_learned", "lemon")
         ring, ballot = page.locator("#ring"), re.compile(r"\d\.n\d")
-        page.locator(".turn-button").nth(2).click()
+        page.locator(".moment-button").nth(2).click()
         page.locator(".go [aria-expanded]").click()
         expect(ring).to_contain_text(ballot)
         page.locator(".go [aria-expanded]").click()
         expect(ring).not_to_contain_text(ballot)
-        page.locator(".turn-button").last.click()
+        page.locator(".moment-button").last.click()
         expect(ring).to_contain_text(ballot)
         expect(page.locator(".welcome")).to_be_visible()
 

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { currentRule, variantName } from "../../../web/algorithm/current.js";
 import { buildTimeline } from "../../../web/log/timeline.js";
-import { turnsOf } from "../../../web/ring/key_moments.js";
+import { keyMomentsOf } from "../../../web/ring/key_moments/index.js";
 import { FIRST } from "../../../web/state/app.js";
 
 const { folder, names } = JSON.parse(readFileSync(0, "utf-8"));
@@ -18,11 +18,11 @@ function story(name) {
     const text = current?.parts.map((part) => (typeof part === "string" ? part : `[${part.value}]`)).join("").replaceAll("\u00a0", " ");
     return { rule: current?.rule ?? null, node: current?.node ?? null, text: text ?? null };
   };
-  const turns = turnsOf(app);
-  const stops = new Set(turns.map(({ rest }) => rest));
+  const moments = keyMomentsOf(app);
+  const stops = new Set(moments.map(({ stopAt }) => stopAt));
   return {
     variant: variantName(app),
-    turns: turns.map(({ kind, rest }) => ({ kind, ...shown(rest) })),
+    moments: moments.map(({ kind, stopAt }) => ({ kind, ...shown(stopAt) })),
     events: lines.map((line, at) => ({ line, stop: stops.has(at), ...shown(at) })),
   };
 }

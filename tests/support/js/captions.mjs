@@ -4,7 +4,8 @@ import { readFileSync } from "node:fs";
 import { currentRule } from "../../../web/algorithm/current.js";
 import { openFiles } from "../../../web/log/files.js";
 import { buildTimeline } from "../../../web/log/timeline.js";
-import { captionOf, turnsOf } from "../../../web/ring/key_moments.js";
+import { captionOf } from "../../../web/ring/key_moments/captions.js";
+import { keyMomentsOf } from "../../../web/ring/key_moments/index.js";
 import { FIRST } from "../../../web/state/app.js";
 
 // lit-html and the stage's modules look at the browser when they are loaded.
@@ -23,14 +24,14 @@ const read = openFiles(catalogue, files, "run");
 
 function captionsOf(timeline, isShown = () => true) {
   const app = { timeline, instance: 0, mode: "replay" };
-  return turnsOf(app)
+  return keyMomentsOf(app)
     .filter(isShown)
-    .map((turn) => {
-      const parts = captionOf(app, turn).parts.map((part) => (typeof part === "string" ? part : part.value));
-      const event = turn.at < 0 ? null : timeline.nameOf(turn.at);
-      const cause = timeline.multi?.run.log.elections.causes.get(timeline.multi.positionAt(turn.at));
-      const rule = currentRule({ ...FIRST, ...app, cursor: turn.rest })?.rule;
-      return { kind: turn.kind, text: parts.join(""), event, cause, rule };
+    .map((moment) => {
+      const parts = captionOf(app, moment).parts.map((part) => (typeof part === "string" ? part : part.value));
+      const event = moment.at === null ? null : timeline.nameOf(moment.at);
+      const cause = timeline.multi?.run.log.elections.causes.get(timeline.multi.positionAt(moment.at));
+      const rule = currentRule({ ...FIRST, ...app, cursor: moment.stopAt })?.rule;
+      return { kind: moment.kind, text: parts.join(""), event, cause, rule };
     });
 }
 

@@ -11,7 +11,7 @@ import { FIRST, closed } from "../../../web/state/app.js";
 import { flightsNow } from "../../../web/spacetime/message_status.js";
 import { geometry, layout, wayOf, xOf } from "../../../web/spacetime/layout.js";
 import { paintOverview } from "../../../web/details/overview.js";
-import { POINT_SIGNS, TURN_SIGNS } from "../../../web/spacetime/points.js";
+import { POINT_SIGNS, KEY_MOMENT_SIGNS } from "../../../web/spacetime/points.js";
 import { paint } from "../../../web/spacetime/spacetime.js";
 import { words } from "../../../web/words.js";
 
@@ -156,7 +156,7 @@ const answers = {
     });
   },
   signs: () => POINT_SIGNS,
-  turnSigns: () => TURN_SIGNS,
+  keyMomentSigns: () => KEY_MOMENT_SIGNS,
   kinds: () => Object.keys(words.points),
   /** Of each run: how its values are told apart. */
   values: () => ({

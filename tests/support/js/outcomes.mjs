@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { openFiles } from "../../../web/log/files.js";
 import { instanceOf } from "../../../web/log/reducer.js";
 import { buildTimeline, stateAt } from "../../../web/log/timeline.js";
-import { turnsOf } from "../../../web/ring/key_moments.js";
+import { keyMomentsOf } from "../../../web/ring/key_moments/index.js";
 
 // lit-html and the stage's modules look at the browser when they are loaded.
 globalThis.document ??= { createTreeWalker: () => ({}) };
@@ -14,13 +14,13 @@ const { openLines } = await import("../../../web/multi/open.js");
 const catalogue = JSON.parse(readFileSync(new URL("../../../paxos/events/catalogue.json", import.meta.url), "utf-8"));
 const { folder, names } = JSON.parse(readFileSync(0, "utf-8"));
 
-function stopAt(timeline, { kind, say, rest }) {
-  const instance = timeline.current[rest];
-  const { chosen } = instanceOf(stateAt(timeline, rest, instance), instance);
+function stopOf(timeline, { kind, stepText, stopAt }) {
+  const instance = timeline.current[stopAt];
+  const { chosen } = instanceOf(stateAt(timeline, stopAt, instance), instance);
   return {
     kind,
-    say,
-    position: timeline.multi?.positionAt(rest) ?? rest,
+    say: stepText,
+    position: timeline.multi?.positionAt(stopAt) ?? stopAt,
     chosen: chosen.map(({ value }) => value),
   };
 }
@@ -32,15 +32,15 @@ async function stopsOf(name) {
   const read = openFiles(catalogue, files, "run");
   if (meta.protocol !== "multi") {
     const timeline = buildTimeline(catalogue, { lines: read.lines, meta, verdict });
-    return turnsOf({ timeline, instance: 0 }).map((turn) => stopAt(timeline, turn));
+    return keyMomentsOf({ timeline, instance: 0 }).map((moment) => stopOf(timeline, moment));
   }
   const { run } = (await openLines(catalogue, read, files, "run")).timeline.multi;
   const { route } = run.log;
   return route.stops.flatMap((stop) => {
     const timeline = run.openNow(stop.slot);
-    return turnsOf({ timeline, instance: 0 })
+    return keyMomentsOf({ timeline, instance: 0 })
       .filter(({ at }) => route.isInStop(timeline.multi.positionAt(at), stop.at))
-      .map((turn) => stopAt(timeline, turn));
+      .map((moment) => stopOf(timeline, moment));
   });
 }
 

@@ -61,6 +61,6 @@ process.stdout.write(
     marked: marked.map((at) => timeline.nameOf(at)),
     faults: marked.flatMap(faultsAt),
     headlines: marked.map((cursor) => currentSentence({ ...app, cursor })),
-    duties: timeline.points.filter(({ kind }) => kind === "yield").map(({ at }) => timeline.nameOf(at)),
+    duties: timeline.points.filter(({ kind }) => kind === "adopt").map(({ at }) => timeline.nameOf(at)),
   }),
 );

@@ -8,7 +8,8 @@ import { buildTimeline, extended, stateAt } from "../../../web/log/timeline.js";
 import { openDropped } from "../../../web/open/log.js";
 import { isMulti } from "../../../web/open/protocol.js";
 import { geometry } from "../../../web/ring/geometry.js";
-import { captionOf, turnsOf } from "../../../web/ring/key_moments.js";
+import { captionOf } from "../../../web/ring/key_moments/captions.js";
+import { keyMomentsOf } from "../../../web/ring/key_moments/index.js";
 import { messagesOf } from "../../../web/ring/messages.js";
 import { paceOf } from "../../../web/ring/pace.js";
 import { partitionsOf } from "../../../web/ring/partitions.js";
@@ -44,7 +45,7 @@ async function singleDecree() {
   if (opened === "long") return indexed();
   let timeline = buildTimeline(catalogue, { lines: opened === "live" ? lines.slice(0, 1) : lines });
   for (const line of lines.slice(timeline.length)) {
-    turnsOf({ timeline, instance: 0 });
+    keyMomentsOf({ timeline, instance: 0 });
     timeline = extended(timeline, [line]);
   }
   return timeline;
@@ -107,9 +108,9 @@ for await (const [at, timeline, cursor] of steps()) {
     shown.drawn[flight.id] ??= at;
     if (outlastsCut) shown.outlasting[flight.id] ??= at;
   }
-  for (const turn of turnsOf(app).filter((one) => one.at === cursor)) {
-    const { parts, label } = captionOf(app, turn);
-    shown.captions.push({ at, kind: turn.change ?? turn.kind, text: plain(parts), label: plain(label) });
+  for (const moment of keyMomentsOf(app).filter((one) => one.at === cursor)) {
+    const { parts, label } = captionOf(app, moment);
+    shown.captions.push({ at, kind: moment.change ?? moment.kind, text: plain(parts), label: plain(label) });
   }
 }
 process.stdout.write(JSON.stringify({ ...shown, order: lines.map(lineId), pictures: [...pictures.keys()].map((key) => JSON.parse(key)) }));

@@ -6,7 +6,8 @@ import { compareBallots } from "../../../web/log/lines.js";
 import { instanceOf } from "../../../web/log/reducer.js";
 import { buildTimeline, extended, stateAt } from "../../../web/log/timeline.js";
 import { FLIGHT_MS, lineAt, paceOf, restMs } from "../../../web/ring/pace.js";
-import { captionOf, turnAt, turnsOf } from "../../../web/ring/key_moments.js";
+import { captionOf } from "../../../web/ring/key_moments/captions.js";
+import { keyMomentIndexAt, keyMomentsOf } from "../../../web/ring/key_moments/index.js";
 
 const { folder, names } = JSON.parse(readFileSync(0, "utf-8"));
 const catalogue = JSON.parse(readFileSync(new URL("../../../paxos/events/catalogue.json", import.meta.url), "utf-8"));
@@ -20,12 +21,12 @@ function filesOf(name) {
 /** Values are put in brackets, because they are untrusted text. */
 const text = (parts) => parts.map((part) => (typeof part === "string" ? part : `[${part.value}]`)).join("");
 
-function turn(app, one) {
+function moment(app, one) {
   const { timeline } = app;
   const caption = captionOf(app, one);
-  const instance = timeline.instanceOf(Math.max(one.at, 0)) || timeline.current[Math.max(one.at, 0)];
-  const { acceptors } = instanceOf(stateAt(timeline, one.rest, instance), instance);
-  const line = one.at < 0 ? {} : timeline.line(one.at);
+  const instance = timeline.instanceOf(one.at ?? 0) || timeline.current[one.at ?? 0];
+  const { acceptors } = instanceOf(stateAt(timeline, one.stopAt, instance), instance);
+  const line = one.at === null ? {} : timeline.line(one.at);
   const value = caption.parts.find((part) => typeof part !== "string")?.value;
   return {
     ...one,
@@ -38,28 +39,28 @@ function turn(app, one) {
   };
 }
 
-/** Whether a run that comes line by line, and is looked at all the time, has the same turns in the end. */
+/** Whether a run that comes line by line, and is looked at all the time, has the same key moments in the end. */
 function grows(name) {
   const { lines, meta } = filesOf(name);
   const whole = buildTimeline(catalogue, { lines, meta, verdict: null });
   let timeline = buildTimeline(catalogue, { lines: lines.slice(0, 5), meta, verdict: null });
   for (let at = 5; at < lines.length; at += 1) {
-    turnsOf({ timeline, instance: 0 });
+    keyMomentsOf({ timeline, instance: 0 });
     timeline = extended(timeline, [lines[at]]);
   }
-  return isDeepStrictEqual(turnsOf({ timeline, instance: 0 }), turnsOf({ timeline: whole, instance: 0 }));
+  return isDeepStrictEqual(keyMomentsOf({ timeline, instance: 0 }), keyMomentsOf({ timeline: whole, instance: 0 }));
 }
 
 function story(name) {
   const timeline = buildTimeline(catalogue, filesOf(name));
   const app = { timeline, instance: 0, mode: "story" };
-  const turns = turnsOf(app);
+  const moments = keyMomentsOf(app);
   const ms = paceOf(timeline);
   const flights = Array.from({ length: timeline.flightCount }, (_, place) => timeline.flight(place)).filter(({ fate, source, to, holds }) => fate === "received" && source !== to && holds.length === 0);
   return {
     name,
-    turns: turns.map((one) => turn(app, one)),
-    found: turns.every((one, place) => turnAt(turns, one.rest) === place),
+    moments: moments.map((one) => moment(app, one)),
+    found: moments.every((one, place) => keyMomentIndexAt(app, one.stopAt) === place),
     grows: grows(name),
     forwards: ms.every((one, at) => at === 0 || one >= ms[at - 1]),
     shortest: Math.min(...Array.from({ length: flights.length }, (_, place) => ms[flights[place].ended] - ms[flights[place].sent]), Infinity),

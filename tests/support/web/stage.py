@@ -25,7 +25,7 @@ _FLAWS: Final = """() => {
     const all = selector => [...document.querySelectorAll(selector)]
         .map(one => ({ one, text: (one.textContent || one.parentNode.ariaLabel || one.parentNode.textContent).trim(), box: one.getBoundingClientRect() }))
         .filter(({ text, box }) => text !== "" && box.width > 1);
-    const texts = all("#ring text, .say > span, .go button, .line button, .turn-name");
+    const texts = all("#ring text, .say > span, .go button, .line button, .moment-name");
     const covered = texts.flatMap((first, place) => texts.slice(place + 1).filter(({ box }) => {
         const across = Math.min(first.box.right, box.right) - Math.max(first.box.left, box.left);
         const down = Math.min(first.box.bottom, box.bottom) - Math.max(first.box.top, box.top);
@@ -107,7 +107,7 @@ def walk(page: Page) -> list[str]:
     for stop in stops:
         if said := ON_DISK.match(stop["says"]):
             # Further disks may hold the value from other ballots.
-            count = CATALOGUE["turns"]["numbers"].index(said[1].lower())
+            count = CATALOGUE["key_moments"]["numbers"].index(said[1].lower())
             assert count <= stop["disks"], (page.url, stop)
     return [stop["says"] for stop in stops]
 

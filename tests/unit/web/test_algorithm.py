@@ -62,23 +62,23 @@ def test_the_rule_matches_the_caption(stories: dict[str, Any]) -> None:
     """At a stop, the sender has already handled its own copy, which belongs to the next rule."""
     rules: dict[str, set[str | None]] = {}
     for story in stories.values():
-        for turn in story["turns"] if story["variant"] is None else ():
-            rules.setdefault(turn["kind"], set()).add(turn["rule"])
+        for moment in story["moments"] if story["variant"] is None else ():
+            rules.setdefault(moment["kind"], set()).add(moment["rule"])
     assert rules["propose"] == rules["stuck"] == {"1a"}
-    assert rules["quorum"] == rules["yield"] == {"2a"}
+    assert rules["quorum"] == rules["adopt"] == {"2a"}
     assert rules["chosen"] - {None} == {"2b"}
     assert rules["learned"] == {"learn"}
-    assert rules["kill"] == rules["wall"] == {None}
+    assert rules["kill"] == rules["partition"] == {None}
 
 
 def test_a_late_proposer_shows_its_reports(stories: dict[str, Any]) -> None:
     """The value is not shown before the proposer picks it, because the tour asks for it."""
-    turns = stories["late-proposer"]["turns"]
-    place = [turn["kind"] for turn in turns].index("yield")
+    moments = stories["late-proposer"]["moments"]
+    place = [moment["kind"] for moment in moments].index("adopt")
     reports = ", ".join(["(1.n1, [apple])"] * 3)
-    assert turns[place - 1]["text"] == f"b = 1.n5; reports: {reports}"
-    assert turns[place]["text"] == f"{turns[place - 1]['text']}; v = [apple]"
-    assert turns[place]["node"] == "n5"
+    assert moments[place - 1]["text"] == f"b = 1.n5; reports: {reports}"
+    assert moments[place]["text"] == f"{moments[place - 1]['text']}; v = [apple]"
+    assert moments[place]["node"] == "n5"
 
 
 def test_each_message_highlights_the_rule_that_sends_it(stories: dict[str, Any]) -> None:
@@ -106,8 +106,8 @@ def test_each_message_highlights_the_rule_that_sends_it(stories: dict[str, Any])
 
 def test_storing_a_proposal_below_the_promise_belongs_to_2b(stories: dict[str, Any]) -> None:
     """The write that makes apple the second chosen value follows an Accept, not a Prepare."""
-    turns = stories["broken--accept-below-promise"]["turns"]
-    shown = {(turn["rule"], turn["text"]) for turn in turns}
+    moments = stories["broken--accept-below-promise"]["moments"]
+    shown = {(moment["rule"], moment["text"]) for moment in moments}
     assert ("2b", "(1.n1, [apple]) is written to disk") in shown
     writes = {
         (step["rule"], step["text"])

@@ -150,7 +150,7 @@ class TestStrip:
 
     def test_no_two_kinds_share_a_shape(self) -> None:
         """The kinds must be distinguishable without colour."""
-        signs = ask_node(SCRIPT, {"ask": "turnSigns"})
+        signs = ask_node(SCRIPT, {"ask": "keyMomentSigns"})
         assert set(signs) == set(ask_node(SCRIPT, {"ask": "kinds"}))
         for kind, other in combinations(signs, 2):
             assert signs[kind]["parts"] != signs[other]["parts"], (kind, other)

@@ -139,7 +139,7 @@ def test_partition_is_in_force_from_its_verification_until_its_repair_begins() -
     cut = [step for step, v in enumerate(playback.views["ring"]) if v and "cut" in v.values()]
     repair = step_of(playback.events, "step_started", say="The partition heals.")
     assert cut == list(range(step_of(playback.events, "fault_applied"), repair + 1))
-    assert kinds(playback).index("healing") < kinds(playback).index("yield")
+    assert kinds(playback).index("healing") < kinds(playback).index("adopt")
 
 
 def test_message_sent_during_a_partition_is_shown_as_that() -> None:

@@ -73,7 +73,7 @@ def test_rule_and_web_ui_describe_an_event_in_the_same_words(name: str) -> None:
 @pytest.mark.parametrize("name", broken_names())
 def test_ring_marks_only_mistakes_and_labels_an_accept_with_its_rule(name: str) -> None:
     _, verdict, page = check_example(name)
-    captions = CATALOGUE["turns"]["kinds"]["violation"]
+    captions = CATALOGUE["key_moments"]["kinds"]["violation"]
     labels = {c["when"]["rule"]: c["label"] for c in captions if "when" in c}
     assert page["faults"]
     for event, rows in page["faults"]:

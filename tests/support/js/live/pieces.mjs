@@ -23,7 +23,8 @@ const { withEvents } = await load("live/reader.js");
 const { openFiles } = await load("log/files.js");
 const { stateAt } = await load("log/timeline.js");
 const { MEMORY_BYTES, openDropped, openShort } = await load("open/log.js");
-const { captionOf, turnsOf } = await load("ring/key_moments.js");
+const { captionOf } = await load("ring/key_moments/captions.js");
+const { keyMomentsOf } = await load("ring/key_moments/index.js");
 const { layout } = await load("spacetime/layout.js");
 const { columnsAt, rowsAt } = await load("multi/cells.js");
 const multi = await load("multi/index.js");
@@ -63,11 +64,11 @@ function viewsOf(timeline) {
     partitions: timeline.walls,
     // An empty span is not drawn.
     nodeSpans: Map.groupBy(timeline.nodeSpans.filter(({ from, to }) => from < to), ({ node }) => node),
-    events: cursors.map((at) => [timeline.nameOf(at), timeline.ours[at], timeline.current[at], timeline.ms[at].toFixed(3)]),
+    events: cursors.map((at) => [timeline.nameOf(at), timeline.inRun[at], timeline.current[at], timeline.ms[at].toFixed(3)]),
     flights: Array.from({ length: timeline.flightCount }, (_, place) => timeline.flight(place)),
     layout: [...layout(timeline, 0, "order").x],
-    turns: turnsOf(app),
-    captions: turnsOf(app).map((turn) => captionOf(app, turn)),
+    moments: keyMomentsOf(app),
+    captions: keyMomentsOf(app).map((moment) => captionOf(app, moment)),
     states: cursors.filter((at) => at % STATE_STRIDE === 0 || at === timeline.length - 1).map((at) => stateAt(timeline, at)),
     verdict: timeline.verdict,
     why: timeline.why,
@@ -122,7 +123,7 @@ function feedInPieces(seed) {
       compare(`seed ${seed}, reloaded after ${to} events`, shownIn(tab), shownIn(fed(newTab(), lines.slice(0, to), checks)));
     } else {
       const app = { timeline: tab.timeline, instance: 0, mode: "replay" };
-      for (const turn of turnsOf(app)) captionOf(app, turn);
+      for (const moment of keyMomentsOf(app)) captionOf(app, moment);
       stateAt(tab.timeline, tab.cursor);
     }
     shown.push({ eventCount: to, instances: [...tab.timeline.instances] });

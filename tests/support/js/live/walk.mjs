@@ -17,7 +17,7 @@ const playback = await load("state/playback.js");
 const { makeStore } = await load("state/store.js");
 const { buildTimeline, stateAt } = await load("log/timeline.js");
 const { withEvents } = await load("live/reader.js");
-const { commandedInstance, shownInstance, shownTurn } = await load("ring/shown_instance.js");
+const { commandedInstance, shownInstance, shownKeyMoment } = await load("ring/shown_instance.js");
 const multi = await load("multi/index.js");
 const { selectSlot } = await load("multi/picker.js");
 
@@ -66,7 +66,7 @@ async function walk(seed) {
     const app = get();
     if (app.mode !== "live" || app.timeline === null || app.slotWanted !== null) return;
     const view = app.timeline.multi;
-    const { at } = shownTurn(app);
+    const { at } = shownKeyMoment(app);
     const frame = {
       position: view?.momentAt(app.cursor) ?? app.cursor,
       // In Details, the user selects an event, and with it an instance. In Multi-Paxos, the user may keep a slot.

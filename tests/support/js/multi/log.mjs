@@ -5,7 +5,8 @@ import { currentRule } from "../../../../web/algorithm/current.js";
 import { openFiles } from "../../../../web/log/files.js";
 import { narrate } from "../../../../web/log/narration.js";
 import { stateAt } from "../../../../web/log/timeline.js";
-import { captionOf, turnsOf } from "../../../../web/ring/key_moments.js";
+import { captionOf } from "../../../../web/ring/key_moments/captions.js";
+import { keyMomentsOf } from "../../../../web/ring/key_moments/index.js";
 
 // lit-html and the stage's modules look at the browser when they are loaded.
 globalThis.document ??= { createTreeWalker: () => ({}) };
@@ -35,7 +36,7 @@ const text = (parts) => parts.map((part) => (typeof part === "string" ? part : `
 
 function shown(timeline) {
   const app = { ...FIRST, timeline };
-  const captions = turnsOf(app).map((turn) => captionOf(app, turn));
+  const captions = keyMomentsOf(app).map((moment) => captionOf(app, moment));
   const cursors = Array.from({ length: timeline.length }, (_, at) => at);
   const [state] = Object.values(stateAt(timeline, timeline.length - 1).instances);
   return {
@@ -101,7 +102,7 @@ const ANSWERS = {
     for (const line of lines.slice(1)) {
       run.log.add(line);
       timeline = run.openNow(request.slot, timeline);
-      turnsOf({ timeline, instance: 0 });
+      keyMomentsOf({ timeline, instance: 0 });
     }
     return shown(timeline);
   },

@@ -5,7 +5,8 @@ import { clusterAt } from "../../../../web/command/cluster.js";
 import { openFiles } from "../../../../web/log/files.js";
 import { quorum, votersOf } from "../../../../web/log/quorums.js";
 import { slotName } from "../../../../web/log/slots.js";
-import { captionOf, turnsOf } from "../../../../web/ring/key_moments.js";
+import { captionOf } from "../../../../web/ring/key_moments/captions.js";
+import { eventMomentsOf } from "../../../../web/ring/key_moments/index.js";
 
 // lit-html and the stage's modules look at the browser when they are loaded.
 globalThis.document ??= { createTreeWalker: () => ({}) };
@@ -23,16 +24,16 @@ const moments = [...new Set(route.stops.map(({ slot }) => slot))].flatMap((slot)
   const timeline = run.openNow(slot);
   const { multi } = timeline;
   const app = { timeline, instance: 0, mode: "replay" };
-  const played = turnsOf(app).filter(({ at }) => at >= 0 && route.slotAt(multi.positionAt(at)) === slot);
-  return played.map((turn) => ({
-    position: multi.positionAt(turn.at),
+  const played = eventMomentsOf(app).filter(({ at }) => route.slotAt(multi.positionAt(at)) === slot);
+  return played.map((moment) => ({
+    position: multi.positionAt(moment.at),
     slot: multi.name,
-    kind: turn.kind,
-    caption: captionOf(app, turn).parts.map((part) => part.value ?? part).join(""),
-    requests: multi.requestsAt(turn.at, true).map(({ asked }) => asked),
+    kind: moment.kind,
+    caption: captionOf(app, moment).parts.map((part) => part.value ?? part).join(""),
+    requests: multi.requestsAt(moment.at, true).map(({ asked }) => asked),
     voters: votersOf(timeline),
     quorum: quorum(timeline, 2),
-    counted: multi.disjointCounts.filter(({ cursor }) => cursor <= turn.at).map(({ acceptors }) => acceptors),
+    counted: multi.disjointCounts.filter(({ cursor }) => cursor <= moment.at).map(({ acceptors }) => acceptors),
   }));
 });
 const chosen = slots.map((slot) => [

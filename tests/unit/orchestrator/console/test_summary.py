@@ -8,7 +8,7 @@ import pytest
 from click.testing import CliRunner
 
 from orchestrator.cli.main import app
-from orchestrator.console.milestones import turns
+from orchestrator.console.milestones import milestones_of
 from orchestrator.console.summary import digest
 from orchestrator.course.assets.stories import story_files
 from orchestrator.utils.paths import HOME_VARIABLE
@@ -116,10 +116,14 @@ def test_proposal_is_listed_under_the_step_that_made_it() -> None:
 def test_acceptance_on_a_lost_disk_does_not_count() -> None:
     """Three nodes accept, but one of them then loses its disk."""
     events = story("basic")
-    (third,) = (name for name, turn in turns(events).items() if "in one ballot" in turn.text)
+    (third,) = (
+        name
+        for name, milestone in milestones_of(events).items()
+        if "in one ballot" in milestone.text
+    )
     first = next(number for number, event in enumerate(events, 1) if event.get("accepted"))
     starts = {**events[first - 1], "event": "node_started", "incarnation": 2}
-    assert third not in turns([*events[:first], starts, *events[first:]])
+    assert third not in milestones_of([*events[:first], starts, *events[first:]])
 
 
 def test_each_learned_value_is_reported_once() -> None:

@@ -10,5 +10,5 @@ from tests.support.web.nodejs import ask_node
 def test_only_a_crash_before_the_sync_leaves_a_write_in_doubt(point):
     result = played((9_999, {"failpoint": {"node": "n3", "point": point}}), (9_999, PEAR), nodes=3)
     request = {"text": result["lines"], "verdict": result["verdict"], "run": result["run"]}
-    (crash,) = (turn for turn in ask_node("captions.mjs", request) if turn["kind"] == "kill")
+    (crash,) = (each for each in ask_node("captions.mjs", request) if each["kind"] == "kill")
     assert ("may have reached" in crash["text"]) == (point == "before_sync")

@@ -1,37 +1,39 @@
 // The key moments that only real nodes have: a fault is starting or ending, or a message arrives that
 // was sent during a partition. See log/fault_phases.js.
 
-/** @import {TimedFault} from "../log/fault_phases.js" */
-/** @import {ShownFaults} from "../log/shown_faults.js" */
-/** @import {Timeline} from "../log/timeline.js" */
-/** @import {Turn} from "./key_moments.js" */
+/** @import {TimedFault} from "../../log/fault_phases.js" */
+/** @import {ShownFaults} from "../../log/shown_faults.js" */
+/** @import {Timeline} from "../../log/timeline.js" */
+/** @import {EventMoment} from "./key_moment.js" */
 
-import { addTo } from "../log/lists.js";
-import { changeOf } from "../log/shown_faults.js";
+import { addTo } from "../../log/lists.js";
+import { changeOf } from "../../log/shown_faults.js";
+import { keyMoment } from "./key_moment.js";
 
 /** The key moment at which a fault comes into force. @type {Record<string, string>} */
-const ONSETS = { cut: "wall", down: "kill", paused: "pause" };
+const ONSETS = { cut: "partition", down: "kill", paused: "pause" };
 
 /**
  * Add these key moments, and move each fault's own to where it comes into force.
- * @param {Timeline} timeline @param {Turn[]} turns the other key moments after the cursor `after` @param {number} after
- * @returns {Turn[]}
+ * @param {Timeline} timeline @param {EventMoment[]} moments the other key moments
+ * @param {number} first the first event that may get one @returns {EventMoment[]}
  */
-export function withFaultMoments(timeline, turns, after) {
+export function withRealFaults(timeline, moments, first) {
   const shown = timeline.faults;
-  if (shown === null) return turns;
-  const faults = shown.phases.faults.filter(({ effect, end }) => effect !== "other" && shown.cursorOf(end) > after);
-  const taken = new Set(turns.map(({ at }) => at));
+  if (shown === null) return moments;
+  const faults = shown.phases.faults.filter(({ effect, end }) => effect !== "other" && shown.cursorOf(end) >= first);
+  const taken = new Set(moments.map(({ at }) => at));
   /**
    * An event has only one caption, so put a key moment at the first free cursor of a range, if there is one.
-   * @param {number} from @param {number} to @param {Pick<Turn, "kind" | "change" | "nodes">} turn @returns {Turn[]}
+   * @param {number} from @param {number} to @param {Pick<EventMoment, "kind" | "change" | "nodes">} moment
+   * @returns {EventMoment[]}
    */
-  const place = (from, to, turn) => {
+  const place = (from, to, moment) => {
     let at = from;
     while (taken.has(at)) at += 1;
-    if (from <= after || at >= Math.min(to, timeline.length)) return [];
+    if (from < first || at >= Math.min(to, timeline.length)) return [];
     taken.add(at);
-    return [{ ...turn, at, rest: at, say: "" }];
+    return [{ ...keyMoment(moment.kind, at), ...moment }];
   };
   const { multi } = timeline;
   const isInSlot = (/** @type {number} */ position) =>
@@ -39,7 +41,7 @@ export function withFaultMoments(timeline, turns, after) {
   const postponed = faults.filter(({ logged, from, until }) => logged < from && from < until);
   const moved = new Set(postponed.map(({ effect, logged }) => `${ONSETS[effect]} ${shown.cursorOf(logged)}`));
   return [
-    ...turns.filter(({ kind, at }) => !moved.has(`${kind} ${at}`)),
+    ...moments.filter(({ kind, at }) => !moved.has(`${kind} ${at}`)),
     ...postponed
       .filter(({ from }) => isInSlot(from))
       .flatMap(({ effect, from, until, targets }) =>

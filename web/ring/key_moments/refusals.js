@@ -1,11 +1,11 @@
 // The key moments at which a node refuses something: an Accept, or to start from its disk. A growing
 // run is scanned once, mostly in the index columns, because its events may not be loaded.
 
-/** @import {Core} from "../log/core.js" */
-/** @import {Timeline} from "../log/timeline.js" */
-/** @import {Turn} from "./key_moments.js" */
+/** @import {Core} from "../../log/core.js" */
+/** @import {Timeline} from "../../log/timeline.js" */
+/** @import {EventMoment} from "./key_moment.js" */
 
-import { remembering } from "../log/lists.js";
+import { remembering } from "../../log/lists.js";
 
 /** @typedef {{at: number, kind: "rejected" | "refused"}} Refusal */
 
@@ -16,7 +16,10 @@ const MIN_FOLDED_BROADCASTS = 3;
 const indexOf = remembering((/** @type {Core} */ _core) => ({
   count: 0,
   refusals: /** @type {Refusal[]} */ ([]),
-  /** The broadcast of the Accept that each node is answering, or -1 for a Prepare. @type {Map<string, number>} */
+  /**
+   * The broadcast of the Accept that each node is answering, or null for a Prepare.
+   * @type {Map<string, number | null>}
+   */
   answering: new Map(),
   /** The broadcast that each rejection answers, by the rejection's event. @type {Map<number, number>} */
   broadcasts: new Map(),
@@ -28,15 +31,15 @@ const indexOf = remembering((/** @type {Core} */ _core) => ({
 export function refusalsOf(timeline) {
   const { core } = timeline;
   const index = indexOf(core);
-  const { cause, head } = core.tables.lines.columns;
   for (; index.count < timeline.length; index.count += 1) {
     const at = index.count;
     const event = core.eventAt(at);
-    if (event === "prepare_received" || event === "accept_received")
-      index.answering.set(timeline.nodeOf(at), event === "accept_received" ? (head[cause[at]] ?? -1) : -1);
-    else if (event === "nack_sent") {
-      const broadcast = index.answering.get(timeline.nodeOf(at)) ?? -1;
-      if (broadcast < 0) continue;
+    if (event === "prepare_received" || event === "accept_received") {
+      const acceptAt = event === "accept_received" ? timeline.causeOf(at) : null;
+      index.answering.set(timeline.nodeOf(at), acceptAt === null ? null : timeline.head[acceptAt]);
+    } else if (event === "nack_sent") {
+      const broadcast = index.answering.get(timeline.nodeOf(at)) ?? null;
+      if (broadcast === null) continue;
       index.refusals.push({ at, kind: "rejected" });
       index.broadcasts.set(at, broadcast);
       if (!index.firstRejections.has(broadcast)) index.firstRejections.set(broadcast, at);
@@ -47,33 +50,37 @@ export function refusalsOf(timeline) {
 }
 
 /**
- * Fold each long row of rejections into one turn, which playback passes over in one step. Of the other rejections,
- * keep only the first of each broadcast.
- * @param {Timeline} timeline @param {Turn[]} turns in order, with one turn for each rejection @returns {Turn[]}
+ * Fold each long row of rejections into one key moment, which playback passes over in one step. Of the other
+ * rejections, keep only the first of each broadcast.
+ * @param {Timeline} timeline @param {EventMoment[]} moments in order, with one for each rejection
+ * @returns {EventMoment[]}
  */
-export function withFoldedRejections(timeline, turns) {
+export function withFoldedRejections(timeline, moments) {
   const { broadcasts, firstRejections } = indexOf(timeline.core);
-  const broadcastOf = (/** @type {Turn} */ { at }) => broadcasts.get(at) ?? -1;
-  return rowsOf(timeline, turns).flatMap((row) => {
+  const broadcastOf = (/** @type {EventMoment} */ { at }) => /** @type {number} */ (broadcasts.get(at));
+  return rowsOf(timeline, moments).flatMap((row) => {
     if (row[0].kind !== "rejected") return row;
     if (new Set(row.map(broadcastOf)).size < MIN_FOLDED_BROADCASTS)
-      return row.filter((turn) => firstRejections.get(broadcastOf(turn)) === turn.at);
+      return row.filter((moment) => firstRejections.get(broadcastOf(moment)) === moment.at);
     const last = row[row.length - 1].at;
     const nodes = [...new Set(row.map(({ at }) => timeline.nodeOf(at)))].sort();
-    return { ...row[0], rest: last, nodes, repeats: { count: row.length, first: row[0].at, last, end: last } };
+    return { ...row[0], stopAt: last, nodes, repeats: { count: row.length, first: row[0].at, last, end: last } };
   });
 }
 
-/** Group the rejections that follow each other. Any other turn is alone. @param {Timeline} timeline @param {Turn[]} turns */
-function rowsOf(timeline, turns) {
-  /** @type {Turn[][]} */
+/**
+ * Group the rejections that follow each other. Any other key moment is alone.
+ * @param {Timeline} timeline @param {EventMoment[]} moments
+ */
+function rowsOf(timeline, moments) {
+  /** @type {EventMoment[][]} */
   const rows = [];
-  for (const turn of turns) {
+  for (const moment of moments) {
     const row = rows.at(-1);
-    const isNext = turn.kind === "rejected" && row?.[0].kind === "rejected";
+    const isNext = moment.kind === "rejected" && row?.[0].kind === "rejected";
     // Playback must not pass over its visit to another Multi-Paxos slot.
-    if (isNext && (timeline.multi?.lastBeforeExit(row[0].at) ?? Infinity) >= turn.at) row.push(turn);
-    else rows.push([turn]);
+    if (isNext && (timeline.multi?.lastBeforeExit(row[0].at) ?? Infinity) >= moment.at) row.push(moment);
+    else rows.push([moment]);
   }
   return rows;
 }
