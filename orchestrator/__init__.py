@@ -2,6 +2,8 @@
 
 Every orchestrator process imports this package first. This module therefore holds the workarounds
 that must apply before any other import: one for ``PYTHONPATH`` and one for gRPC on macOS.
+
+Part: the core, except the subpackages that name another part.
 """
 
 import os

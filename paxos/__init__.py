@@ -3,6 +3,8 @@
 ``docs/how-to/use-the-library.md`` shows how to use the names exported here. The package
 needs only the standard library, so it runs in a container, a test or a browser tab.
 For Multi-Paxos, import :mod:`paxos.multi`.
+
+Part: the core, except the subpackages that name another part.
 """
 
 from importlib import import_module

@@ -3,4 +3,6 @@
 ``node`` assembles the parts. ``driver`` takes ``inputs`` to the replica, and ``executor`` carries
 out its effects. Messages between peers pass ``network``, ``streams`` and ``codec``. Clients call
 ``etcd_api``, and the orchestrator calls ``services``.
+
+Part: Multi-Paxos.
 """

@@ -4,4 +4,6 @@
   ``base_control`` is the common part of the Control service.
 - Connections to peers: ``links``, and ``stream`` with ``outbox`` and ``batches``.
 - Message faults: ``message_filter`` and ``pending_rules``. ``mailbox`` is for manual delivery.
+
+Part: the core.
 """

@@ -1,1 +1,4 @@
-"""A node's process: its event loop, signals, exit codes, file descriptors and failpoints."""
+"""A node's process: its event loop, signals, exit codes, file descriptors and failpoints.
+
+Part: the core.
+"""

@@ -6,4 +6,6 @@ leave through ``peer_client``, and their replies return through it too. Both pas
 
 ``node`` assembles these parts. ``catchup`` fetches the decisions that the node has missed, and
 ``background`` keeps such work from crowding out client requests.
+
+Part: the core.
 """

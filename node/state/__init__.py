@@ -2,4 +2,6 @@
 
 A running node uses ``files``, ``directory`` and ``io_thread``. The commands for stopped nodes are
 in ``formatting``, ``inspection`` and ``recovery``. The disk format is in :mod:`paxos.storage`.
+
+Part: the core.
 """

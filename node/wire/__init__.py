@@ -1,1 +1,4 @@
-"""Protobuf and gRPC stubs, generated from ``proto/`` by ``generate.py``."""
+"""Protobuf and gRPC stubs, generated from ``proto/`` by ``generate.py``.
+
+Part: the core.
+"""

@@ -6,4 +6,6 @@ the process that controls its live run, and ``live_session`` ends that run. ``st
 ``logs`` and ``recovery`` implement the commands ``status``, ``state``, ``logs`` and ``recover``.
 ``stored_spec`` reads and writes the description of a cluster as JSON, and ``spec_wording`` puts it
 into words.
+
+Part: the core.
 """

@@ -8,4 +8,6 @@
 ``rpc``         the gRPC clients, through which the orchestrator calls the nodes of either backend.
 ``readiness``   the waits until nodes serve and their links work.
 ``membership``  the nodes that take part and vote.
+
+Part: the core.
 """

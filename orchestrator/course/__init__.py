@@ -10,4 +10,6 @@ routes. In reading order:
 ``static_site``  the web UI as a directory that any web server can publish;
 ``site_files``   the replacement of an earlier export of that directory;
 ``manual``       the manual that is published with it.
+
+Part: the course.
 """

@@ -13,4 +13,6 @@ In reading order:
 ``manual_network``  holds all messages and timers for manual delivery.
 ``log_watcher``     collects the nodes' events, so that steps can wait for them.
 ``outside``         records the faults that a user injects with Docker's own commands.
+
+Part: the core.
 """

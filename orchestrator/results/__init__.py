@@ -1,1 +1,4 @@
-"""Run directories: writing, checking and listing them."""
+"""Run directories: writing, checking and listing them.
+
+Part: the core.
+"""

@@ -6,4 +6,6 @@
 - ``writing`` stores a scenario.
 - ``catalog`` and ``multi_catalog`` list the bundled scenarios.
 - ``slips`` finds the parts of a valid scenario that cannot do what its author meant.
+
+Part: the core.
 """

@@ -6,4 +6,6 @@ A *trial* is one run of that command. It consists of *parts*: named tests, such 
 ``runner`` runs the parts, and ``report`` prints their results. The parts are in ``acceptor``,
 ``proposer``, ``cluster``, ``kv`` and ``classes``. ``targets`` starts the implementation under test,
 and ``capture`` records its traffic.
+
+Part: the course.
 """

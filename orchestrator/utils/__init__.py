@@ -1,1 +1,4 @@
-"""Errors, paths, locks, signals and text helpers. Imports no other orchestrator package."""
+"""Errors, paths, locks, signals and text helpers. Imports no other orchestrator package.
+
+Part: the core.
+"""

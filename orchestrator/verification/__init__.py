@@ -1,1 +1,4 @@
-"""Drivers for the model checker, the fuzzer and the broken variants."""
+"""Drivers for the model checker, the fuzzer and the broken variants.
+
+Part: the bug finders.
+"""

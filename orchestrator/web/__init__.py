@@ -12,6 +12,8 @@ In reading order:
 ``daemon``       the same server in the background, which holds the live run of a cluster.
 
 The stories and the sandbox are in ``orchestrator.course``. The command ``web`` passes their routes in.
+
+Part: the page.
 """
 
 from orchestrator.web.app import create_app

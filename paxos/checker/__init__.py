@@ -35,6 +35,8 @@ Three packages check other kinds of input:
 ``registers``  the history of a key-value store's clients, for linearizability.
 
 ``docs/explanation/checker.md`` states the rules, and ``docs/internals/checker.md`` the edge cases.
+
+Part: the core.
 """
 
 from paxos.checker.gaps import Uncertainty

@@ -18,6 +18,8 @@ digest, which is safe because the core never inspects a value.
 ``earlier``  selects the steps that can be replayed in an instance that began before the run;
 ``shards``   replays a log that is too long for memory;
 ``verdict``  combines the results of all nodes, as text and as JSON.
+
+Part: the core.
 """
 
 from paxos.conformance.inputs import body_of, message_of, restored, stored_of

@@ -8,6 +8,8 @@ read them. Client requests and faults are events too, so readers need no other i
 
 This package imports nothing else from the project, so the checker, which is built on
 it, shares no code with the protocol that it checks.
+
+Part: the core.
 """
 
 from paxos.events.closing import closing_fields, ends_together

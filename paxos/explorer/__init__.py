@@ -22,6 +22,8 @@
 ``multi``            the model checker for Multi-Paxos.
 
 ``docs/explanation/model-checker.md`` describes the model, and ``docs/how-to/model-check.md`` its use.
+
+Part: the bug finders.
 """
 
 from collections.abc import Collection

@@ -16,4 +16,6 @@ The tools that any file of role classes needs are in :mod:`paxos.user_classes`.
 
 A grade also depends on recipes that the sandbox runs, and the sandbox imports this package. So the
 module that combines these tools is :mod:`paxos.sandbox.user_code.grade`.
+
+Part: the course.
 """

@@ -38,4 +38,6 @@ The rules of :mod:`paxos.protocol` apply: no I/O, clock or randomness. In each *
 takes one input and returns *effects*, such as a record to write or a message to send. The *driver*,
 the code that runs the replica, carries them out in order. Unlike in :mod:`paxos.protocol`, the state
 is changed in place, because a store is too large to copy at every step.
+
+Part: Multi-Paxos.
 """

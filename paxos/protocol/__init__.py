@@ -45,6 +45,8 @@ Modules:
 - ``effects``: inputs, effects, timers and disk records.
 - ``ballot``, ``quorum``, ``config``: proposal numbers, majorities and settings.
 - ``non_voting``: the roles of a node that no longer votes because it lost its disk.
+
+Part: the core.
 """
 
 from paxos.protocol.acceptor import Acceptor

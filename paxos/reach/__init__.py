@@ -6,4 +6,6 @@
 ``reasons``         explains the result.
 ``staging``         turns a history into a scenario, and confirms it on the real roles.
 ``answer``          combines these for the command and for the web UI.
+
+Part: the bug finders.
 """

@@ -9,4 +9,6 @@
 - ``backend``: the interface that each backend implements.
 
 The evidence of a fault is written to the log, where stored scenarios match it. Do not reword it.
+
+Part: the core.
 """

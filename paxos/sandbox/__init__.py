@@ -22,6 +22,8 @@ In reading order:
 ``counterexample``  a counterexample as a recipe;
 ``user_code``       checking of a user's fix for a broken variant, or of answers to the exercises;
 ``api``             the JSON interface for the web worker and the server.
+
+Part: the course.
 """
 
 from collections.abc import Mapping

@@ -4,6 +4,8 @@
 and returns a :class:`Scenario`. :func:`check_expectations` checks its expectations against the
 events of a run. :func:`read_step` parses a single step from the command line or the web UI.
 This package runs nothing; :mod:`paxos.runner` does that.
+
+Part: the core.
 """
 
 from paxos.scenario.expectations import Finding, Run, check_expectations, learners

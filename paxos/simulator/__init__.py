@@ -24,6 +24,8 @@ process, but its reply is never sent. If the node loses power instead, the write
 - ``backend``, ``player``: execution of scenarios.
 - ``multi``: Multi-Paxos on the same clock, network and disks, and its fuzzer.
 - ``old_elections``: the Multi-Paxos elections that stored recipes and exports need.
+
+Part: the bug finders.
 """
 
 from paxos.simulator.conditions import CALM, Conditions

@@ -58,6 +58,8 @@ Modules:
 - ``fsync``, ``directory``, ``spare_descriptors``: helpers for implementations on a real disk.
 - ``operations``: the storage operations that a broken variant can replace.
 - ``errors``, ``damage``: exceptions and disk fault injection.
+
+Part: the core.
 """
 
 from paxos.storage.errors import (

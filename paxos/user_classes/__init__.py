@@ -8,4 +8,6 @@
 ``output``          records what one call prints.
 
 :mod:`node.custom_roles` combines them into the loader of a file.
+
+Part: the core.
 """

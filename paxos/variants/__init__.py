@@ -8,6 +8,8 @@ container image does not contain it.
 ``gallery`` is the registry, and ``variant`` defines the description of a variant. The packages
 ``acceptors``, ``proposers``, ``learners``, ``answers``, ``drivers`` and ``storages`` have one file
 per variant, with its broken code and its description.
+
+Part: the bug finders.
 """
 
 from paxos.variants.gallery import GROUPS, VARIANTS, UnknownVariant, load

@@ -13,6 +13,8 @@ each other. Like those two packages, this one does no I/O: it takes events and r
 ``full_search``     the search for broken protocols and disk faults;
 ``manual_steps``    export of the run, followed by a counterexample, as one scenario;
 ``answer``          the entry point and its JSON result.
+
+Part: the bug finders.
 """
 
 from paxos.whatif.answer import DEFAULT_BALLOTS, MAX_BOUNDS, whatif

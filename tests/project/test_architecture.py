@@ -26,7 +26,7 @@ from tests.support.terminal import terminal_in
 def documented_steps(subject):
     """Return the file and the function of each row in the table of a path."""
     page = (ROOT / "docs/internals/architecture.md").read_text(encoding="utf-8")
-    section = re.split(f"\n## The path of (?:a )?{subject}\n", page)[1].split("\n## ")[0]
+    section = re.split(f"\n### The path of (?:a )?{subject}\n", page)[1].split("\n##")[0]
     rows = [line.split("|") for line in section.splitlines() if re.match(r"\| \d", line)]
     return [(row[2].strip(" `"), row[3].strip(" `")) for row in rows]
 

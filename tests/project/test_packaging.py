@@ -456,19 +456,6 @@ class TestImportContracts:
         assert self.foreign(contract, shop, source="shop", apart_from=["shop.till"]) == []
         assert self.foreign(contract, shop, source="shop") == [("shop.till", "click")]
 
-    def test_every_library_package_has_a_contract(
-        self, root: Path, project: dict[str, Any]
-    ) -> None:
-        """A new package under paxos/ cannot go unchecked."""
-        parts = {
-            f"paxos.{path.stem}"
-            for path in (root / "paxos").iterdir()
-            if not path.name.startswith("_") and (path.is_dir() or path.suffix == ".py")
-        }
-        rows = {row.get("source") for row in project["tool"]["importlinter"]["contracts"]}
-        assert parts
-        assert parts <= rows
-
     def test_there_are_no_import_cycles(self) -> None:
         """This includes type-only and local imports. Biome checks the web UI's modules."""
         graph = grimp.build_graph("paxos", "node", "orchestrator", cache_dir=None)

@@ -1,1 +1,4 @@
-"""Flow control for the background work of a single-decree node. Start with ``pacing``."""
+"""Flow control for the background work of a single-decree node. Start with ``pacing``.
+
+Part: the core.
+"""

@@ -1,1 +1,4 @@
-"""The Multi-Paxos parts of the commands ``state``, ``status`` and ``replace``."""
+"""The Multi-Paxos parts of the commands ``state``, ``status`` and ``replace``.
+
+Part: Multi-Paxos.
+"""

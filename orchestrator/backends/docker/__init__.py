@@ -10,4 +10,6 @@
 ``engine``         connects to the Docker engine, and finds the lab's objects on it.
 ``inventory``      lists the clusters that have containers or volumes.
 ``tracker``        identifies each node's container, which a user may replace during a run.
+
+Part: the core.
 """

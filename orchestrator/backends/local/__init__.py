@@ -1,1 +1,4 @@
-"""The backend that runs each node as a local process."""
+"""The backend that runs each node as a local process.
+
+Part: the core.
+"""

@@ -1,1 +1,4 @@
-"""Calls to Multi-Paxos nodes, and operations on their disks."""
+"""Calls to Multi-Paxos nodes, and operations on their disks.
+
+Part: Multi-Paxos.
+"""

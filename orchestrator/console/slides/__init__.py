@@ -1,1 +1,4 @@
-"""A recorded run as Markdown with Mermaid diagrams, for `paxos-lab diagram`."""
+"""A recorded run as Markdown with Mermaid diagrams, for `paxos-lab diagram`.
+
+Part: the core.
+"""

@@ -1,1 +1,4 @@
-"""Generated files that the web UI loads: stories, the Python core and Pyodide."""
+"""Generated files that the web UI loads: stories, the Python core and Pyodide.
+
+Part: the course.
+"""

@@ -1,1 +1,4 @@
-"""The manual of the static site: ``docs/``, rendered by Zensical."""
+"""The manual of the static site: ``docs/``, rendered by Zensical.
+
+Part: the course.
+"""

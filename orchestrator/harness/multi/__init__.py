@@ -1,1 +1,4 @@
-"""The Multi-Paxos parts of the backend of real nodes: store calls and disk replacement."""
+"""The Multi-Paxos parts of the backend of real nodes: store calls and disk replacement.
+
+Part: Multi-Paxos.
+"""

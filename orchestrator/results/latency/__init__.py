@@ -1,1 +1,4 @@
-"""Request latency over time: ``latency.json`` and its drawing, ``latency.svg``."""
+"""Request latency over time: ``latency.json`` and its drawing, ``latency.svg``.
+
+Part: the core.
+"""

@@ -1,1 +1,4 @@
-"""Writing, indexing and checking logs that are too long to keep in memory."""
+"""Writing, indexing and checking logs that are too long to keep in memory.
+
+Part: the core.
+"""

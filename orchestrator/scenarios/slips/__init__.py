@@ -19,4 +19,6 @@ warning or a note, which changes no result.
 - ``search``: applies these rules to a run, and finds the lines of the file.
 - ``results``: marks the expectations that have an error as not met.
 - ``terminal``: applies ``conditions`` to the command ``wait``.
+
+Part: the core.
 """

@@ -2,4 +2,6 @@
 
 Paxos Lab acts as a guest (an external proposer): it sends requests, kills the acceptor, restarts
 it and sends more requests.
+
+Part: the course.
 """

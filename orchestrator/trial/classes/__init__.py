@@ -6,4 +6,6 @@
 ``checks``    runs the model checker, the fuzzer and real processes.
 
 The exercises of "Write Paxos" come first. ``exercise_worker`` grades them as the web UI does.
+
+Part: the course.
 """

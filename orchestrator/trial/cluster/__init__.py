@@ -1,1 +1,4 @@
-"""Checks that run several nodes of the implementation under test as a cluster."""
+"""Checks that run several nodes of the implementation under test as a cluster.
+
+Part: the course.
+"""

@@ -2,4 +2,6 @@
 
 ``cases`` lists the test cases, and ``fake_acceptors`` answers the proposer's calls in each.
 ``checks`` runs the cases and the checker, and ``failures`` describes a case that failed.
+
+Part: the course.
 """

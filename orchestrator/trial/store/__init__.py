@@ -8,4 +8,6 @@
 ``cluster``       takes a step, with the code from ``loading``;
 ``plumbing``      replaces the skeleton's ``IO`` and ``Disk``, and ``surroundings`` the rest;
 ``recognition``   tells a store from other files.
+
+Part: the course.
 """

@@ -1,1 +1,4 @@
-"""Ways to run the implementation under test: as a process or in a container."""
+"""Ways to run the implementation under test: as a process or in a container.
+
+Part: the course.
+"""

@@ -1,1 +1,4 @@
-"""Fuzzing and broken variants of Multi-Paxos."""
+"""Fuzzing and broken variants of Multi-Paxos.
+
+Part: the bug finders.
+"""

@@ -6,6 +6,8 @@
 ``serialization``  how a task is sent to a Dask worker and run there.
 
 Results are returned in task order, so they do not depend on which worker ran a task.
+
+Part: the bug finders.
 """
 
 import math

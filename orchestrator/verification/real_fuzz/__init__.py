@@ -9,4 +9,6 @@ For Multi-Paxos, ``draw`` varies the faults, settings and requests (``kv_texts``
 ``lasting`` chooses faults that stay. ``api_clients`` sends the ``api_requests``, ``api_calls`` logs
 every call, and ``lock_progress`` is the last phase.
 ``wire_audit`` and ``rare_events`` read the events.
+
+Part: the bug finders.
 """

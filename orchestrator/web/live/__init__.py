@@ -1,1 +1,4 @@
-"""The HTTP side of live runs: the event stream, and the proxy to a daemon."""
+"""The HTTP side of live runs: the event stream, and the proxy to a daemon.
+
+Part: the page.
+"""

@@ -4,4 +4,6 @@
 ``file_events``  yields the events of one file;
 ``sources``      yields the lines of one file within the limits, and rejects a file that is no log;
 ``blocks``       unpacks a gzip file, and splits blocks of bytes into lines.
+
+Part: the core.
 """

@@ -24,4 +24,6 @@ An event's *place* is its index in the merged log; it is negative for an event o
 ``handover``, ``carried``  the state that one part of a run passes on to the next;
 ``incremental``   checks a log piece by piece while it is written;
 ``tally``, ``labels``, ``summary``   findings, and their wording.
+
+Part: Multi-Paxos.
 """

@@ -6,6 +6,8 @@
 ``evidence``  the further operations that a reader needs in order to verify it;
 ``story``     the name of a violation, and the numbered lines that describe it;
 ``jepsen``    reads and writes Jepsen's ``history.edn``; ``edn`` has that file's syntax.
+
+Part: the core.
 """
 
 from paxos.checker.multi.linearizability import Outcome

@@ -7,4 +7,6 @@
 ``explanations``  finds the events that have an explanation, and selects among them;
 ``sentences``     words an explanation;
 ``evidence``      finds out how much of an explanation the log really shows.
+
+Part: the core.
 """

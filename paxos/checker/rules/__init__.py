@@ -24,6 +24,8 @@ later ones usually come from the same bug.
 For explanations, a rule is given a callback (:mod:`paxos.checker.facts`). The rule then
 reports its evidence as it goes, and continues after a violation. Verdicts use no callback. The
 callback does not change which rules are found to be violated.
+
+Part: the core.
 """
 
 import importlib

@@ -8,4 +8,6 @@ therefore the same as if the whole log were checked in memory.
 ``order``    merges the events and splits them into shards;
 ``history``  reads a log, and builds the rules' view of each shard;
 ``results``  combines the shards' verdicts and explanations.
+
+Part: the core.
 """

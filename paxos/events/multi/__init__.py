@@ -1,1 +1,4 @@
-"""The names that only the logs of Multi-Paxos need: those of its slots and of its rules."""
+"""The names that only the logs of Multi-Paxos need: those of its slots and of its rules.
+
+Part: Multi-Paxos.
+"""

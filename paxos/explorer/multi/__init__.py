@@ -9,4 +9,6 @@
 ``scenario``  conversion of a counterexample to a scenario and to sentences.
 
 ``docs/internals/model-checker.md`` describes the models and gives the reason for each reduction.
+
+Part: the bug finders.
 """

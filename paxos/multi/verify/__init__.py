@@ -1,1 +1,4 @@
-"""The test of a user's state machine, :func:`verify_machine`."""
+"""The test of a user's state machine, :func:`verify_machine`.
+
+Part: the library.
+"""

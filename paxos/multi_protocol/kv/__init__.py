@@ -1,1 +1,4 @@
-"""The key-value store that every node builds from the chosen commands."""
+"""The key-value store that every node builds from the chosen commands.
+
+Part: Multi-Paxos.
+"""

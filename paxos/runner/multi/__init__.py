@@ -6,4 +6,6 @@
 - ``voters_procedure``: the addition and removal of voters.
 - ``leader``: the search for the node that a step means by ``leader``.
 - ``interfaces``: the interfaces that a backend implements, ``kv_interface`` and ``replace_interface``.
+
+Part: Multi-Paxos.
 """

@@ -8,4 +8,6 @@
 - ``mistakes``: the explanation of a run in which an answer violates a rule.
 
 The tools that need no simulated run are in :mod:`paxos.grading`.
+
+Part: the course.
 """

@@ -1,1 +1,4 @@
-"""The parts of the scenario format that only ``protocol: multi`` has."""
+"""The parts of the scenario format that only ``protocol: multi`` has.
+
+Part: Multi-Paxos.
+"""

@@ -13,4 +13,6 @@ The fuzzer:
 - ``clients``, ``stalls``: a plan's clients, and the messages that a plan holds back.
 - ``run``, ``sentences``: the execution of one plan, and the description of its commands.
 - ``fuzz``: checking and shrinking.
+
+Part: the bug finders.
 """

@@ -7,6 +7,8 @@ Each class here holds only what its release did differently from the class that 
 improve them: ``make compare-release`` checks that they behave as the releases did.
 
 ``message_ids`` corrects the message IDs in such a recipe.
+
+Part: the bug finders.
 """
 
 from dataclasses import replace

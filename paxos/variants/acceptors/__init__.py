@@ -1,4 +1,7 @@
-"""Broken acceptors, which break a promise, hide what they accepted, or reject too much."""
+"""Broken acceptors, which break a promise, hide what they accepted, or reject too much.
+
+Part: the bug finders.
+"""
 
 from paxos.variants.acceptors import (
     accept_below_promise,

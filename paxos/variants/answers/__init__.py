@@ -1,4 +1,7 @@
-"""Broken proposers that follow the protocol between nodes but give clients wrong replies."""
+"""Broken proposers that follow the protocol between nodes but give clients wrong replies.
+
+Part: the bug finders.
+"""
 
 from paxos.variants.answers import answer_when_promised, own_value_told, unknown_as_failed
 

@@ -1,4 +1,7 @@
-"""Broken drivers, which reorder effects or lose part of the state at a restart."""
+"""Broken drivers, which reorder effects or lose part of the state at a restart.
+
+Part: the bug finders.
+"""
 
 from paxos.variants.drivers import accepted_forgotten, promise_forgotten, reply_before_write
 

@@ -1,4 +1,7 @@
-"""Broken learners, which count a quorum where there is none."""
+"""Broken learners, which count a quorum where there is none.
+
+Part: the bug finders.
+"""
 
 from paxos.variants.learners import accepted_counted_twice, across_ballots, small_quorum
 

@@ -1,4 +1,7 @@
-"""Broken variants of Multi-Paxos. Each overrides one rule of :mod:`paxos.multi_protocol`."""
+"""Broken variants of Multi-Paxos. Each overrides one rule of :mod:`paxos.multi_protocol`.
+
+Part: the bug finders.
+"""
 
 from typing import Final
 

@@ -1,4 +1,7 @@
-"""Broken proposers, which propose the wrong value, count the wrong Promises, or give up."""
+"""Broken proposers, which propose the wrong value, count the wrong Promises, or give up.
+
+Part: the bug finders.
+"""
 
 from paxos.variants.proposers import (
     half_quorum,

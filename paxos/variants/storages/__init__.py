@@ -2,6 +2,8 @@
 
 They modify the real storage and work on its real files. The model checker has only a model of the
 disk, so each variant's ``StorageOps.faults`` describes the same bug in terms of that model.
+
+Part: the bug finders.
 """
 
 from paxos.variants.storages import (

@@ -1,1 +1,4 @@
-"""Docker Compose: the files that describe a cluster, and the program that starts it."""
+"""Docker Compose: the files that describe a cluster, and the program that starts it.
+
+Part: the core.
+"""

@@ -1,1 +1,4 @@
-"""The Docker images of the nodes: building them, and finding out which code they contain."""
+"""The Docker images of the nodes: building them, and finding out which code they contain.
+
+Part: the core.
+"""

@@ -1,1 +1,4 @@
-"""Support for running the orchestrator itself in a container, the Compose service ``lab``."""
+"""Support for running the orchestrator itself in a container, the Compose service ``lab``.
+
+Part: the core.
+"""

@@ -1,1 +1,4 @@
-"""The ``check`` command, for logs and for histories of client operations."""
+"""The ``check`` command, for logs and for histories of client operations.
+
+Part: the core.
+"""

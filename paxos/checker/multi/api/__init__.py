@@ -7,4 +7,6 @@
 ``revisions``  the model's changes, and which of them a node may have discarded;
 ``replicas``   what a reply may say about its node: its round, and its count of a lease's time;
 ``watches``    the replies on a watch stream.
+
+Part: Multi-Paxos.
 """

@@ -9,4 +9,6 @@
 ``expiry_rule``     a lease does not time out early (L5);
 ``watch_rule``      a watch reports each change exactly once, in order (L6);
 ``history_rule``    the clients' history is linearizable.
+
+Part: Multi-Paxos.
 """
