@@ -10,7 +10,7 @@ from tests.support.paths import ROOT
 
 PAGE = (ROOT / "docs/internals/architecture.md").read_text(encoding="utf-8")
 MAP = PAGE.split("\n## The six parts\n")[1].split("\n## ")[0]
-ROWS = [line.split(" | ") for line in MAP.splitlines() if line.count("|") == 6][1:]
+ROWS = [line.split(" | ") for line in MAP.splitlines() if line.count("|") == 7][1:]
 FOLDERS = {row[0][2:]: re.findall(r"`([\w/]+)/`", row[2]) for row in ROWS if row[1:]}
 PACKAGES = [
     file.parent.relative_to(ROOT).as_posix()
