@@ -1,6 +1,6 @@
 """Paxos as a library: the protocol, a deterministic simulator and a log checker.
 
-``docs/how-to/use-the-library.md`` shows how to use the names exported here. The package
+``docs/how-to/replicate-a-service.md`` shows how to use the names exported here. The package
 needs only the standard library, so it runs in a container, a test or a browser tab.
 For Multi-Paxos, import :mod:`paxos.multi`.
 

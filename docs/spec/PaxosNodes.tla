@@ -1,7 +1,7 @@
 ----------------------------- MODULE PaxosNodes -----------------------------
 (***************************************************************************)
 (* TLA+ specification of the node model, used as an oracle for the model   *)
-(* checker (docs/explanation/model-checker.md).  For each configuration,   *)
+(* checker (docs/how-to/model-check-and-fuzz.md).  For each configuration,   *)
 (* TLC must find the same number of distinct states as the model checker;  *)
 (* tests/integration/verification/test_tlc.py checks this.                 *)
 (*                                                                         *)

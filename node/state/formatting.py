@@ -172,7 +172,7 @@ def read_directory(folder: Path) -> dict[str, Any]:
     """Return the contents of a state directory as JSON data, without changing it.
 
     A Multi-Paxos disk has the further keys ``protocol``, ``disk``, ``epoch``, ``checkpoint``,
-    ``stored`` and ``recovered``; see ``docs/reference/disk-format.md``.
+    ``stored`` and ``recovered``; see ``docs/reference/stored-formats.md``.
 
     Raises:
         StorageError: the directory is missing or does not hold a readable state.

@@ -19,7 +19,7 @@ from paxos import explorer
 from paxos.explorer import messages
 from paxos.explorer.coverage import Untested
 
-GUIDE: Final = "docs/how-to/model-check.md"
+GUIDE: Final = "docs/how-to/model-check-and-fuzz.md"
 _FAILING_VERDICTS: Final = {"broken", "never"}
 _UNDECIDED: Final = "Rules without a violation so far are unknown."
 STYLES: Final = {

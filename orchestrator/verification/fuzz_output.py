@@ -13,7 +13,7 @@ from orchestrator.verification.fuzz_batches import FuzzOrder, FuzzResult
 from paxos.protocols import ProtocolName
 from paxos.simulator.fuzz import LIVENESS_S
 
-GUIDE: Final = "docs/how-to/fuzz.md"
+GUIDE: Final = "docs/how-to/model-check-and-fuzz.md"
 
 
 @contextmanager

@@ -109,7 +109,7 @@ def _why_keep(target: Path, new: Backup, chosen_slot: int) -> str:
 def _belongs_to(owner: str) -> str:
     return (
         f"is a backup of {owner}. If that cluster is lost and has not been restored, this may be "
-        "the last copy of its data: restore it as docs/how-to/back-up-a-service.md describes"
+        "the last copy of its data: restore it as docs/how-to/operate-a-service.md describes"
     )
 
 

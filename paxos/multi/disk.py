@@ -183,7 +183,7 @@ class Disk:
                     "it is missing or empty. Check the path, and that its volume is mounted. If this "
                     "node's disk is lost for good, start it once with rejoin=True. If the other "
                     "nodes are no majority, restore the data to a new cluster instead, as "
-                    "docs/how-to/back-up-a-service.md describes. Only for the first start of a new "
+                    "docs/how-to/operate-a-service.md describes. Only for the first start of a new "
                     "cluster, pass create=True"
                 )
             return True

@@ -35,7 +35,7 @@ _REJOIN: Final = (
     "Do not repair or restore the records: an acceptor that forgets a promise can let two values "
     "be chosen. Keep them, and start this node once on a new, empty directory with rejoin=True. If "
     "the other nodes are no majority, copy your data to a new cluster, as "
-    "docs/how-to/back-up-a-service.md describes"
+    "docs/how-to/operate-a-service.md describes"
 )
 _CHECK_THE_OWNER: Final = (
     "Check the path, and use the account that owns the directory and its files, or give them to "

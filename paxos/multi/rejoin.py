@@ -18,7 +18,7 @@ vote. So this module decides when a disk may send one:
 5. Before its ``admit`` leaves, a disk proves that it has room for the state. Otherwise it could
    become a voter and fail at its first checkpoint, which can leave the cluster without a majority.
 
-docs/internals/storage.md has the argument for the first rule, and what it cannot prevent.
+docs/internals/protocol-and-storage.md has the argument for the first rule, and what it cannot prevent.
 """
 
 import re
@@ -39,7 +39,7 @@ JOIN_PREFIX: Final = "join-"
 
 _IF_MAJORITY_IS_LOST: Final = (
     "If too many disks are lost for good, restore the data to a new cluster, as "
-    "docs/how-to/back-up-a-service.md describes"
+    "docs/how-to/operate-a-service.md describes"
 )
 _TIME_IN_NAME: Final = re.compile(r"([0-9a-f]{16})-")
 _CLOCK_TOLERANCE_MS: Final = 60_000

@@ -1,4 +1,4 @@
-"""The content of ``run.json``, as described in ``docs/reference/verdict-format.md``."""
+"""The content of ``run.json``, as described in ``docs/reference/stored-formats.md``."""
 
 from collections.abc import Iterable, Mapping
 from typing import Any, Final

@@ -111,7 +111,7 @@ class Recipe:
 
 
 def read_recipe(data: object, stories: Stories) -> Recipe:
-    """Parse and validate a recipe. ``docs/reference/recipes.md`` describes the format.
+    """Parse and validate a recipe. ``docs/reference/stored-formats.md`` describes the format.
 
     Raises:
         SandboxError: the recipe is invalid. The message names the first problem, and where in

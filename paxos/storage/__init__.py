@@ -5,7 +5,7 @@ synced to disk ("Paxos Made Simple" §2.5). The guarantee is that the next start
 reads back everything that was synced, or else fails. An acceptor that restarts without
 one of its promises can let two values be chosen.
 
-**Format** (details in ``docs/reference/disk-format.md``). A directory holds the segments
+**Format** (details in ``docs/reference/stored-formats.md``). A directory holds the segments
 ``segment-000001.jsonl``, ``-000002`` and so on. Each has records, padding and a newline::
 
     {"number":17,"crc":"a1b2c3d4","record":{"kind":"acceptor","instance":7,...},"synced":15}

@@ -1,7 +1,7 @@
 """Search for clients of Multi-Paxos that wait too long under lasting faults.
 
 Run it as ``python -m tests.benchmarks.stalls``. It exits with 1 if a run violates the guarantee,
-or if any run fails a check of safety. See docs/internals/fuzzer.md.
+or if any run fails a check of safety. See docs/internals/verification.md.
 """
 
 import argparse

@@ -20,7 +20,7 @@ def terminal(tmp_path):
 
 def commands_under(heading):
     """Return the arguments of each command in the shell blocks of a section of the guide."""
-    guide = (ROOT / "docs/how-to/change-the-voters.md").read_text("utf-8")
+    guide = (ROOT / "docs/how-to/manage-disks-and-voters.md").read_text("utf-8")
     text = guide.split(f"# {heading}\n")[1].split("\n#")[0]
     lines = "".join(re.findall(r"(?s)```sh\n(.*?)```", text)).splitlines()
     assert all(line.startswith("paxos-lab ") for line in lines)

@@ -56,7 +56,7 @@ def test_multi_paxos_tutorial_prints_the_output_that_is_shown(tmp_path):
 @needs_etcdctl
 def test_lock_tutorial_prints_the_output_that_is_shown(tmp_path):
     """All commands run in one shell. Output may also come from a job in the background."""
-    page = (ROOT / "docs/tutorial/locks.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs/tutorial/replicated-store.md").read_text(encoding="utf-8")
     session = "".join(re.findall(r"```console\n(.*?)```", page, re.DOTALL))
     commands = re.findall(r"^\$ (.*)\n((?:[^$].*\n)*)", session, re.MULTILINE)
     assert len(commands) > 10

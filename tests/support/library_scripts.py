@@ -5,7 +5,7 @@ import subprocess
 
 from tests.support.paths import ROOT
 
-_PAGES = "docs/how-to/use-the-library.md", "docs/reference/library.md"
+_PAGES = "docs/how-to/replicate-a-service.md", "docs/reference/library.md"
 DOCUMENT = "".join((ROOT / page).read_text(encoding="utf-8") for page in _PAGES)
 SCRIPTS = re.findall(r"```python\n# (\S+)\n(.*?)```\n(?:\n```text\n(.*?)```)?", DOCUMENT, re.DOTALL)
 """The name, code and expected output of each script."""

@@ -32,6 +32,46 @@ plugins:
       # Courses link to the published pages, so the address of a removed page stays valid.
       redirect_maps:
         how-to/teach-multi-paxos.md: how-to/teach-a-class.md
+        explanation/model-checker.md: how-to/model-check-and-fuzz.md
+        how-to/add-and-remove-nodes.md: how-to/operate-a-service.md
+        how-to/back-up-a-cluster.md: how-to/manage-disks-and-voters.md
+        how-to/back-up-a-service.md: how-to/operate-a-service.md
+        how-to/change-the-voters.md: how-to/manage-disks-and-voters.md
+        how-to/deploy-a-service.md: how-to/operate-a-service.md
+        how-to/fuzz.md: how-to/model-check-and-fuzz.md
+        how-to/inject-faults-from-the-terminal.md: how-to/run-a-cluster.md
+        how-to/inject-faults-in-the-web-ui.md: how-to/use-the-web-ui.md
+        how-to/model-check.md: how-to/model-check-and-fuzz.md
+        how-to/recover-a-node.md: how-to/manage-disks-and-voters.md
+        how-to/replace-a-node.md: how-to/manage-disks-and-voters.md
+        how-to/run-a-multi-paxos-cluster.md: how-to/run-a-cluster.md
+        how-to/use-docker-only.md: how-to/install.md
+        how-to/use-several-machines.md: how-to/model-check-and-fuzz.md
+        how-to/use-the-library.md: how-to/replicate-a-service.md
+        how-to/watch-a-run.md: how-to/use-the-web-ui.md
+        how-to/what-if.md: how-to/model-check-and-fuzz.md
+        internals/benchmarks.md: explanation/performance.md
+        internals/checker.md: internals/verification.md
+        internals/fuzzer.md: internals/verification.md
+        internals/harness.md: internals/harness-and-web.md
+        internals/model-checker.md: internals/verification.md
+        internals/multi-paxos.md: internals/protocol-and-storage.md
+        internals/node.md: internals/protocol-and-storage.md
+        internals/protocol.md: internals/protocol-and-storage.md
+        internals/storage.md: internals/protocol-and-storage.md
+        internals/trials.md: internals/verification.md
+        internals/web.md: internals/harness-and-web.md
+        reference/classes.md: tutorial/your-own-paxos.md
+        reference/clusters.md: how-to/run-a-cluster.md
+        reference/disk-format.md: reference/stored-formats.md
+        reference/grading.md: how-to/grade-submissions.md
+        reference/multi-paxos-node.md: reference/etcd-api.md
+        reference/recipes.md: reference/stored-formats.md
+        reference/try-kv.md: how-to/test-your-store.md
+        reference/try.md: how-to/test-your-implementation.md
+        reference/verdict-format.md: reference/stored-formats.md
+        reference/web-ui.md: how-to/use-the-web-ui.md
+        tutorial/locks.md: tutorial/replicated-store.md
   - search:
       # The search must not match a question's function words, and the theme must not highlight
       # them. So the default separators are followed by these words, a line for each class:

@@ -1,7 +1,7 @@
 // The state of the disk panel.
 
 /**
- * @typedef {object} Listing a page of a real disk; see docs/reference/disk-format.md
+ * @typedef {object} Listing a page of a real disk; see docs/reference/stored-formats.md
  * @property {number} earlier_count
  * @property {{file: string, number: number | null, status: string, text: string, raw: string}[]} records
  * @property {string[]} restart

@@ -152,7 +152,7 @@ class BeginReply(CommandReply):
 
 
 class DiskReply(PlainReply):
-    """A page of a node's records, as docs/reference/disk-format.md describes it."""
+    """A page of a node's records, as docs/reference/stored-formats.md describes it."""
 
     disk: dict[str, Any]
 

@@ -117,7 +117,7 @@ def _conflict_message(paths: LabPaths, layout: Layout, labels: dict[str, Any]) -
     return (
         f"the cluster {layout.project} belongs to the lab in {folder}{elsewhere}. If that is "
         "yours, add --take-over to `paxos-lab up`, `down` or `clean`. Otherwise use "
-        f'{local_processes()}, or see "Several clusters" in docs/reference/clusters.md'
+        f'{local_processes()}, or see "Several clusters" in docs/how-to/run-a-cluster.md'
     )
 
 

@@ -41,7 +41,7 @@ from paxos.worlds import WorldName
 # still finds its port free.
 _PORTS: Final = range(20_000, 32_000)
 PORT_BASE: Final = 7000
-"""The default port base of a live cluster, as in docs/reference/clusters.md."""
+"""The default port base of a live cluster, as in docs/how-to/run-a-cluster.md."""
 CONTROL_PORT_OFFSET: Final = 100
 _STOP_TIMEOUT_S: Final = WAIT_LIMIT_S
 _PAUSE_TIMEOUT_S: Final = WAIT_LIMIT_S

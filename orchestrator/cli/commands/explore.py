@@ -124,7 +124,7 @@ def explore_command(**asked: Any) -> None:
     With --protocol multi and no MODEL, it searches several small models, up to the first that
     fails. Only --ballots and --crashes override their bounds.
 
-    See docs/how-to/model-check.md.
+    See docs/how-to/model-check-and-fuzz.md.
     """
     protocol = asked.pop("protocol", ProtocolName.SINGLE)
     if asked.pop("lists", False):

@@ -53,7 +53,7 @@ def whatif_command(
     Exit codes: 0 safe within the bounds; 1 a violation is reachable or has already happened;
     3 inconclusive.
 
-    See docs/how-to/what-if.md.
+    See docs/how-to/model-check-and-fuzz.md.
     """
     if save:
         check_output("--save", save, SCENARIO, _input_files(run))

@@ -8,7 +8,7 @@
 ``search``    the breadth-first search;
 ``scenario``  conversion of a counterexample to a scenario and to sentences.
 
-``docs/internals/model-checker.md`` describes the models and gives the reason for each reduction.
+``docs/internals/verification.md`` describes the models and gives the reason for each reduction.
 
 Part: the bug finders.
 """

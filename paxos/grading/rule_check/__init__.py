@@ -2,7 +2,7 @@
 
 "Write Paxos", "Fix the bug" and ``paxos-lab try`` share it. It sends messages to one node, and
 checks what the node sends and stores, so correct code need not resemble ours.
-``docs/internals/trials.md`` lists the inputs, and what the rules leave open.
+``docs/internals/verification.md`` lists the inputs, and what the rules leave open.
 
 Part: the course.
 """

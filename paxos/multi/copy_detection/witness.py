@@ -23,7 +23,7 @@ from paxos.storage import StorageError
 
 POSITION_PREFIX: Final = b"#"
 """The start of a position. A protocol message starts with a hexadecimal digit."""
-RECOVERY_GUIDE: Final = "docs/how-to/back-up-a-service.md#recover-after-a-copy-has-run"
+RECOVERY_GUIDE: Final = "docs/how-to/operate-a-service.md#recover-after-a-copy-has-run"
 
 _FILE_VERSION: Final = 1
 _KEPT_START_COUNT: Final = 100

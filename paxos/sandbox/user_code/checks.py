@@ -92,7 +92,7 @@ class Check:
     """The result of one check.
 
     Attributes:
-        report: what was checked, as ``docs/reference/recipes.md`` describes it.
+        report: what was checked, as ``docs/reference/stored-formats.md`` describes it.
         failure: why the code is wrong; empty if it passed.
         evidence: the events or steps that show the failure.
         run: a run that violates a rule, if the check has one.

@@ -45,7 +45,7 @@ def repair(
 
     Returns:
         ``repaired``, a ``sentence`` for the user with its ``evidence``, and the result of each
-        check. The checks are described in ``docs/reference/recipes.md``.
+        check. The checks are described in ``docs/reference/stored-formats.md``.
 
     Raises:
         SandboxError: the variant is unknown, or the source is unusable. The message has the

@@ -59,7 +59,7 @@ def test_clean_run_exits_0_and_prints_repeat_command(runner: CliRunner) -> None:
     assert lines[0] == "Seeds 1 to 20."
     assert lines[-1] == "Again: make fuzz SEEDS=1..20"
     assert lines[1].startswith("Safety held in 20 random runs")
-    assert "docs/how-to/fuzz.md" in lines[-2]
+    assert "docs/how-to/model-check-and-fuzz.md" in lines[-2]
     assert all(len(line) <= 80 for line in lines)
 
 

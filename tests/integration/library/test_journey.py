@@ -20,7 +20,7 @@ class Hosts:
     """Runs the guide's blocks. Only paths, addresses, node numbers and users are replaced."""
 
     def __init__(self, root, folder, addresses, stack):
-        guide = (root / "docs/how-to/deploy-a-service.md").read_text(encoding="utf-8")
+        guide = (root / "docs/how-to/operate-a-service.md").read_text(encoding="utf-8")
         self._blocks = re.findall(r"(?s)```sh\n(.*?)```", guide)
         self.start_command = re.search(r"(?s)ExecStart=(.*?)\nRestart=", guide)[1]
         self._folder, self._addresses, self._stack = folder, addresses, stack

@@ -41,7 +41,7 @@ def with_addresses(script, addresses):
 @pytest.mark.needs("curl")
 @pytest.mark.parametrize("shell", ["bash", ZSH] if THOROUGH else ["bash"])
 def test_guide_prints_its_output_when_each_block_is_pasted_twice(root, tmp_path, shell):
-    guide = (root / "docs/how-to/add-and-remove-nodes.md").read_text(encoding="utf-8")
+    guide = (root / "docs/how-to/operate-a-service.md").read_text(encoding="utf-8")
     *steps, stop = re.findall(r"(?s)```sh\n(.*?)```", guide)
     expected = "".join(text * 2 for text in re.findall(r"(?s)```text\n(.*?)```", guide))
     script = "".join([*(step * 2 for step in steps), BEFORE_THE_END, stop * 2])

@@ -137,5 +137,5 @@ def test_docs_show_the_code_that_is_tested_here():
     shown = re.findall(r"```python\n(.*?)\n```", text, re.DOTALL)
     assert shown
     assert set(shown) <= set(FILLINGS["python"])
-    reference = (CODE / "docs/reference/try.md").read_text(encoding="utf-8")
+    reference = (CODE / "docs/how-to/test-your-implementation.md").read_text(encoding="utf-8")
     assert all(f"| `{part.name}` |" in reference for part in PARTS)

@@ -27,7 +27,7 @@ _MAX_LISTED_KEY_COUNT: Final = 5
 _EXIT_CODES: Final = {OK: 0, VIOLATED: 1, UNKNOWN: 3}
 _PAGES: Final = (
     "A history is linearizable if each operation appears to take effect at one instant between "
-    "its call and its reply. For the rest of this report, see docs/reference/verdict-format.md."
+    "its call and its reply. For the rest of this report, see docs/reference/stored-formats.md."
 )
 _HISTORY_START: Final = re.compile(r"(?:[\s\[(]|;.*+)*+(?:#[\w.]+\s*)?\{\s*:")
 """The first map of a history. No line of JSON begins like this."""

@@ -1,4 +1,4 @@
-"""Real ``Node`` objects in a deterministic simulation. See docs/internals/fuzzer.md."""
+"""Real ``Node`` objects in a deterministic simulation. See docs/internals/verification.md."""
 
 import asyncio
 import random

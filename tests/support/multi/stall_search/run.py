@@ -1,4 +1,4 @@
-"""One run of the search for stalls. See docs/internals/fuzzer.md."""
+"""One run of the search for stalls. See docs/internals/verification.md."""
 
 from dataclasses import dataclass
 

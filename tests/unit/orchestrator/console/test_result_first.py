@@ -72,7 +72,7 @@ def test_check_of_a_safe_run_that_fails_does_not_begin_with_safety_held(shell):
 def test_explore_begins_with_the_result(shell, arguments, code, start):
     text = shell.run(f"explore {arguments}", code)
     assert re.sub(r"(?s)^Checking .*?\.\n+", "", text).startswith(start)
-    assert "docs/how-to/model-check.md" in text
+    assert "docs/how-to/model-check-and-fuzz.md" in text
 
 
 def test_stopped_search_of_the_message_set_model_is_unknown(shell, monkeypatch):

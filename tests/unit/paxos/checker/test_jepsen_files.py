@@ -66,7 +66,7 @@ def test_check_reads_each_form_of_a_history_from_a_pipe(form):
 def test_check_finds_the_history_in_a_directory_and_prints_the_steps(tmp_path):
     (tmp_path / "history.edn").write_text(STALE)
     report, _, pages = check(tmp_path).stdout.rpartition("\n\n")
-    assert "docs/reference/verdict-format.md" in pages
+    assert "docs/reference/stored-formats.md" in pages
     assert report.splitlines() == [
         "Not linearizable (stale read): a read returned an overwritten value.",
         "",

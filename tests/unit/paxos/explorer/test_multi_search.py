@@ -1,7 +1,7 @@
 """The model checker for Multi-Paxos: its state counts, its reductions and its counterexamples.
 
 The state counts are pinned, so that a search cannot shrink unnoticed. A change of the core may
-change them; update them, and docs/internals/model-checker.md, when the other assertions hold.
+change them; update them, and docs/internals/verification.md, when the other assertions hold.
 """
 
 import random
@@ -84,7 +84,7 @@ def test_correct_core_has_every_property_and_the_pinned_state_count(name):
 
 
 def test_docs_give_the_pinned_state_counts():
-    page = ROOT / "docs/internals/model-checker.md"
+    page = ROOT / "docs/internals/verification.md"
     rows = page.read_text(encoding="utf-8").splitlines()
     for name, count in STATE_COUNTS.items():
         (row,) = (line for line in rows if line.startswith(f"| `{name}` |"))

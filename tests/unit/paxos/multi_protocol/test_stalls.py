@@ -1,4 +1,4 @@
-"""The search for stalls, and the stalls that it found. See docs/internals/fuzzer.md."""
+"""The search for stalls, and the stalls that it found. See docs/internals/verification.md."""
 
 from dataclasses import replace
 

@@ -99,7 +99,7 @@ def test_version_3_stays_readable():
 
 def test_the_reference_shows_the_real_bytes(root):
     """The examples in the docs have valid checksums."""
-    page = (root / "docs/reference/disk-format.md").read_text(encoding="utf-8")
+    page = (root / "docs/reference/stored-formats.md").read_text(encoding="utf-8")
     assert GOLDEN_FORMATTED in page
     assert GOLDEN_COMPACTED in page
 

@@ -1,4 +1,4 @@
-"""A cluster among copies of its directories. See docs/internals/fuzzer.md."""
+"""A cluster among copies of its directories. See docs/internals/verification.md."""
 
 import asyncio
 from contextlib import asynccontextmanager

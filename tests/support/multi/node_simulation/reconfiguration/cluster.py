@@ -1,4 +1,4 @@
-"""Real ``Node`` objects that add and remove each other. See docs/internals/fuzzer.md."""
+"""Real ``Node`` objects that add and remove each other. See docs/internals/verification.md."""
 
 import asyncio
 import logging

@@ -569,7 +569,7 @@ def test_cluster_of_another_lab_directory_is_left_alone(
     tmp_path: Path, engine: Engine, strangers: LabPaths
 ) -> None:
     ours = LabPaths(tmp_path / "ours")
-    ways = rf"lab in {strangers.home}.* --take-over .*--world local.* docs/reference/clusters.md"
+    ways = rf"lab in {strangers.home}.* --take-over .*--world local.* docs/how-to/run-a-cluster.md"
     with pytest.raises(LabError, match=ways):
         start_majority(ours, ClusterSpec("docker", 3), print)
     with pytest.raises(LabError, match=ways):

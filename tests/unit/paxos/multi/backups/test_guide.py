@@ -9,7 +9,7 @@ from tests.support.multi.library_nodes import reserved_addresses
 
 
 def test_scripts_print_their_output(root, tmp_path):
-    guide = (root / "docs/how-to/back-up-a-service.md").read_text(encoding="utf-8")
+    guide = (root / "docs/how-to/operate-a-service.md").read_text(encoding="utf-8")
     shutil.copy(root / "examples/tickets.py", tmp_path)
     used = sorted(set(re.findall(r"127\.0\.0\.1:[0-9]+", guide)))
     with reserved_addresses(len(used)) as free:

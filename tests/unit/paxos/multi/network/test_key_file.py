@@ -186,7 +186,7 @@ def test_error_names_the_fault_of_a_self_signed_key(tmp_path, options, cause):
 
 
 def test_command_in_the_errors_is_the_guides_and_keeps_an_existing_key(keys):
-    guide = Path(__file__).parents[5] / "docs/how-to/deploy-a-service.md"
+    guide = Path(__file__).parents[5] / "docs/how-to/operate-a-service.md"
     assert HOW_TO_CREATE.partition(": ")[2] in guide.read_text("utf-8").replace("\\\n  ", "")
     content = keys["own"].read_bytes()
     assert create_key_file(keys["own"].parent).read_bytes() == content
