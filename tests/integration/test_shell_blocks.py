@@ -127,11 +127,13 @@ def test_no_block_has_a_command_that_a_shell_misreads(blocks):
 
 
 def test_page_activates_the_environment_before_a_command_needs_it(blocks):
-    """The examples are also used without a clone, so they name no environment's folder."""
+    """The manual's index says it once for all its pages. The examples also work without a clone."""
+    for page in ("docs/index.md", "docs/how-to/install.md"):
+        assert "bin/activate" in (ROOT / page).read_text(encoding="utf-8"), page
     assert [
         (name, command)
         for name, block in blocks
-        if not name.startswith("examples/")
+        if not name.startswith(("docs/", "examples/"))
         for command in commands_without_a_path(block)
     ] == []
 

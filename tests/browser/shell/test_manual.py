@@ -23,6 +23,9 @@ pytestmark = pytest.mark.needs("npm")
 
 PHONE = {"width": 390, "height": 800}
 LAPTOP = {"width": 1366, "height": 650}
+SETTINGS = (ROOT / "web/manual/zensical.yml").read_text("utf-8")
+REDIRECTS = dict(re.findall(r"^ +(\S+\.md): (\S+\.md)$", SETTINGS, re.MULTILINE))
+"""Each removed page, and the page that replaces it."""
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -53,9 +56,9 @@ def tab(manual, browser):
 
 @pytest.fixture
 def project(tmp_path):
-    """The pages that every build needs: the top pages, and the target of the redirect."""
-    (tmp_path / "docs/how-to").mkdir(parents=True)
-    for name in [*sources.TOP_PAGES, "docs/how-to/teach-a-class.md"]:
+    """The pages that every build needs: the top pages, and the targets of the redirects."""
+    for name in [*sources.TOP_PAGES, *(f"docs/{page}" for page in REDIRECTS.values())]:
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / name).write_text("# Title")
     return tmp_path
 
@@ -98,7 +101,7 @@ def test_web_ui_links_to_the_manual(tab, size):
         tab.locator(".menu-place > button").click()
     with tab.context.expect_page() as opened:
         tab.locator('a[href^="manual/"]:visible').click()
-    expect(opened.value.locator("h2#tutorial")).to_be_visible()
+    expect(opened.value.locator("h2#learn")).to_be_visible()
 
 
 def test_link_into_the_tour_opens_the_tour_of_this_site(tab):
@@ -110,6 +113,14 @@ def test_link_into_the_tour_opens_the_tour_of_this_site(tab):
 def test_address_of_a_removed_page_leads_to_its_replacement(tab):
     tab.goto("manual/how-to/teach-multi-paxos.html")
     expect(tab.locator("h2#week-2-multi-paxos")).to_be_visible()
+
+
+def test_every_removed_page_has_a_redirect(manual, root):
+    assert len(REDIRECTS) > 40
+    for removed, replacement in REDIRECTS.items():
+        assert not (root / "docs" / removed).exists()
+        html = (manual / removed).with_suffix(".html").read_text("utf-8")
+        assert (manual / replacement).with_suffix(".html").name in html, removed
 
 
 def test_first_result_of_a_search_answers_the_question(tab):
