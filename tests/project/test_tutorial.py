@@ -16,9 +16,15 @@ FAILING = ("propose n5 kiwi", "scenario promise-forgotten")
 """The commands that the first tutorial presents as failures. They exit with 1."""
 
 
-def commands_of(name):
-    """Return each command of a tutorial with the output that follows it."""
-    page = (ROOT / "docs/tutorial" / name).read_text(encoding="utf-8")
+def tutorial(name):
+    return (ROOT / "docs/tutorial" / name).read_text(encoding="utf-8")
+
+
+STORE_PART, LOCK_PART = tutorial("replicated-store.md").split("## Locks, elections and watches\n")
+
+
+def commands_of(page):
+    """Return each command of a tutorial's text with the output that follows it."""
     session = "".join(re.findall(r"```console\n(.*?)```", page, re.DOTALL))
     commands = re.findall(r"^\$ (paxos-lab|etcdctl) (.*)\n((?:[^$].*\n)*)", session, re.MULTILINE)
     assert len(commands) == session.count("$ ") > 10
@@ -33,7 +39,7 @@ def is_shown(printed, shown):
 
 def test_tutorial_commands_print_the_output_that_is_shown(tmp_path):
     with terminal_in(tmp_path) as terminal:
-        for _, words, shown in commands_of("first-run.md"):
+        for _, words, shown in commands_of(tutorial("first-run.md")):
             printed = terminal.done(words, int(words.startswith(FAILING)))
             assert is_shown(printed, shown), f"{words}\n{printed}"
 
@@ -42,7 +48,7 @@ def test_tutorial_commands_print_the_output_that_is_shown(tmp_path):
 def test_multi_paxos_tutorial_prints_the_output_that_is_shown(tmp_path):
     """The test's own ports replace 7001 to 7003."""
     with terminal_in(tmp_path) as terminal:
-        for program, words, shown in commands_of("replicated-store.md"):
+        for program, words, shown in commands_of(STORE_PART):
             code = int("Error:" in shown or "violated" in shown)
             if program == "etcdctl":
                 _, endpoint, *rest = words.split()
@@ -56,12 +62,11 @@ def test_multi_paxos_tutorial_prints_the_output_that_is_shown(tmp_path):
 @needs_etcdctl
 def test_lock_tutorial_prints_the_output_that_is_shown(tmp_path):
     """All commands run in one shell. Output may also come from a job in the background."""
-    page = (ROOT / "docs/tutorial/replicated-store.md").read_text(encoding="utf-8")
-    session = "".join(re.findall(r"```console\n(.*?)```", page, re.DOTALL))
+    session = "".join(re.findall(r"```console\n(.*?)```", LOCK_PART, re.DOTALL))
     commands = re.findall(r"^\$ (.*)\n((?:[^$].*\n)*)", session, re.MULTILINE)
     assert len(commands) > 10
     with terminal_in(tmp_path) as terminal:
-        # The previous tutorial leaves these disks with a checkpoint, so early revisions are gone.
+        # The first part leaves these disks with a checkpoint, so early revisions are gone.
         for words in (commands[0][0], "put fruit apple", "kill n3", "replace n3", "down"):
             terminal.done(words.removeprefix("paxos-lab "))
         environment = {
