@@ -166,7 +166,7 @@ def await_links(cluster: Cluster, clients: Clients, cut: Collection[Pair], limit
                 raise NodesIsolated(
                     f"the nodes answer, but none has reached another within {limit_s:g} s. The "
                     "likely cause is a firewall that drops traffic on Docker's bridges; see "
-                    '"Docker requirements" in docs/how-to/run-a-cluster.md, or use '
+                    '"Docker" in docs/how-to/troubleshooting.md, or use '
                     f"{local_processes()}"
                 )
             link_names = ", ".join(lacking)

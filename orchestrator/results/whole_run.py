@@ -2,6 +2,8 @@
 
 A long live run is split into parts, and a part's ``verdict.json`` covers only that part. Every
 reader that shows such a verdict asks :class:`StoredRuns` for the verdict of the whole run.
+That is the worst verdict of any part. Each part keeps the earlier parts' results in ``parts.json``,
+so those may be deleted. A part whose result is kept nowhere counts as unknown.
 
 This module reads stored results and checks nothing, so that listing the runs stays fast.
 """

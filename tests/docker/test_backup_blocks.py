@@ -23,7 +23,7 @@ DEFINITIONS, BACKUP, RESTORE = (
     block.replace("paxos-lab-5_n{1..5}", f"{PROJECT}-3_n{{1..3}}").replace(
         "--world docker", "--world docker --nodes 3"
     )
-    for block in blocks_under("how-to/back-up-a-cluster.md", "Volumes of containers")
+    for block in blocks_under("how-to/manage-disks-and-voters.md", "Volumes of containers")
 )
 
 

@@ -58,13 +58,13 @@ def paste_into(terminal, shell, text):
 
 def local_blocks(name="3"):
     """Return the backup and the restore of a directory in ``state/local``."""
-    blocks = blocks_under("how-to/back-up-a-cluster.md", "Directories of local processes")
+    blocks = blocks_under("how-to/manage-disks-and-voters.md", "Directories of local processes")
     return [block.replace("state/local/5", f"state/local/{name}") for block in blocks]
 
 
 def experiment():
     heading = "Start a node on an older copy of its disk"
-    (block,) = blocks_under("how-to/recover-a-node.md", heading)
+    (block,) = blocks_under("how-to/manage-disks-and-voters.md", heading)
     return block
 
 

@@ -5,5 +5,10 @@ of faults, and records each difference as done outside the lab. The engine's eve
 comparison, so a lost event delays it but cannot make the record wrong. Comparisons and commands
 take turns on one thread, so the lab's own faults never show up as differences.
 
+Such a fault is logged with the mechanism ``outside``. A pause that ends before the next comparison
+is not logged, and several restarts between two comparisons count as one. A node that was
+started outside the lab gets the run's message faults and settings as soon as it answers.
+Fuzzing and benchmarks do not follow Docker commands.
+
 Part: the core.
 """
