@@ -5,6 +5,7 @@ tests/browser/learn/test_lesson_plan.py opens the links of that page.
 
 import re
 
+from orchestrator.course.assets.stories import variants_json
 from paxos.protocol import (
     Accept,
     Accepted,
@@ -19,6 +20,7 @@ from paxos.protocol import (
     ProposeRequested,
     Send,
 )
+from paxos.variants import VARIANTS
 from tests.support.paths import ROOT
 
 PAGE = (ROOT / "docs/how-to/teach-a-class.md").read_text("utf-8")
@@ -50,9 +52,9 @@ def proposals(text):
     return [Proposal(*ballots(ballot), value) for ballot, value in pairs]
 
 
-def cluster(size):
+def cluster(size, kind=Config):
     """Return the configuration of the last node of a cluster."""
-    return Config(1, size, tuple(range(1, size + 1)))
+    return kind(1, size, tuple(range(1, size + 1)))
 
 
 def proposed(size, reports):
@@ -118,3 +120,18 @@ def test_acceptances_in_different_ballots_choose_nothing():
     assert (len(learner.tallies), learner.learned) == (3, None)
     assert answer(5).startswith("No.")
     assert f"from n1 and n2 must propose {proposed(3, accepted[:2])}," in answer(5)
+
+
+def test_sizes_at_which_half_is_no_majority():
+    """Exercise 6."""
+    broken = VARIANTS["half-quorum"].roles.config
+    sizes = [str(size) for size in range(3, 8) if 2 * cluster(size, broken).quorum <= size]
+    assert answer(6).startswith(f"Only with {' and '.join(sizes)} acceptors.")
+
+
+def test_fix_of_the_missing_report():
+    """Exercise 7: the replacement turns the broken line into the correct one."""
+    old, new = re.search(r"replace `(.+)` with `(.+)`", answer(7)).groups()
+    (variant,) = [v for v in variants_json()["variants"] if f"[{v['name']}]" in exercise(7)]
+    changed = dict(variant["diff"])
+    assert changed["add"].replace(old, new) == changed["del"]
