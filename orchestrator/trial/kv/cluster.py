@@ -53,7 +53,10 @@ class RequestMix:
 
 @dataclass(frozen=True)
 class Traffic:
-    """How many messages the nodes have sent to each other, and how many requests they served."""
+    """How many messages the nodes have sent to each other, and how many requests they served.
+
+    Heartbeats count, but the messages that a node sends to itself do not.
+    """
 
     message_count: int = 0
     served_count: int = 0
