@@ -1,4 +1,9 @@
-"""Deny list of RPC source addresses."""
+"""Deny list of RPC source addresses.
+
+The node checks ``PAXOS_CONTROL_REFUSES`` itself, because not every container engine filters the
+traffic within a network. The cost is that a connection is accepted before its call is rejected, and
+that all traffic through the host's published port counts as the orchestrator's.
+"""
 
 from collections.abc import Sequence
 from ipaddress import IPv4Network, IPv6Address, IPv6Network, ip_address

@@ -3,6 +3,9 @@
 The core ignores a Promise that arrives after the phase timeout. On a machine so slow that
 every round trip takes longer, a proposer would send Prepares forever. The core already
 tolerates timers that fire late, so the driver can lengthen a timeout without changing the core.
+
+Delays that the message filter injects do not count. The events ``timer_set`` and ``wish_passed``
+have the duration that the core asked for, so the real one can be longer.
 """
 
 from node.runtime.backoff import doubled_ms

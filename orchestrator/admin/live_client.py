@@ -4,6 +4,11 @@ A daemon writes its port and token to a discovery file in ``state/live/`` that o
 can read. The process holds a lock on the file until it exits, and readers ignore an unlocked
 file. So the file of a killed process is never trusted, even if another process has reused the port
 or the process ID.
+
+A Unix socket would not do, because macOS limits its path to 104 bytes.
+
+A cluster's daemon exits with its run. The daemon of the web UI's own nodes lasts as long as the
+server, because a new interpreter for each run would take longer than starting the nodes.
 """
 
 import contextlib

@@ -86,6 +86,8 @@ def measure(paths: LabPaths, plan: BenchmarkPlan, progress: Progress) -> Figures
         figures.left_out["decisions a second"] = "they would fill the containers' volumes"
     with undisturbed(), contextlib.ExitStack() as stack:
         paths.state.mkdir(parents=True, exist_ok=True)
+        # The disks are new, because thousands of instances would slow every later start. They are
+        # not in /tmp, which may be in memory, where a sync costs nothing.
         folder = Path(tempfile.mkdtemp(prefix="bench-", dir=paths.state))
         stack.callback(shutil.rmtree, folder)
         stack.enter_context(interruptible_once())

@@ -3,6 +3,10 @@
 A cursor is the number of complete lines that a reader has received. So a disconnected reader
 resumes exactly where it was, a slow reader delays no other reader and needs no buffer, and a late
 reader starts from the beginning.
+
+A live run's feed is in its run directory and is the evidence for its verdict, so a write error
+makes the verdict unknown. A scenario's feed is only a copy in ``state/scenarios/``, so a write
+error does not affect the scenario.
 """
 
 import contextlib

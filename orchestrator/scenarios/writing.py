@@ -8,7 +8,11 @@ from orchestrator.utils.resources import CODE, IS_INSTALLED, SCHEMA
 
 
 def schema_comment(path: Path) -> str:
-    """Return the first line for a scenario at ``path``, which points editors to the schema."""
+    """Return the first line for a scenario at ``path``, which points editors to the schema.
+
+    A path needs no network, and matches the installed version. But it is relative only inside a
+    clone, and otherwise works on one machine.
+    """
     folder = path.resolve().parent
     # A relative path keeps working when the clone is moved, and in other clones.
     is_inside = not IS_INSTALLED and folder.is_relative_to(CODE)

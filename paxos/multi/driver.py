@@ -128,6 +128,8 @@ class ReplicaDriver:
         self._record_count = stored.record_count
         # A directory that was created again counts its starts from 1 again. Its ID gives it other
         # sessions, so that its commands are not taken for repeats of the lost directory's.
+        # Those stay in the store until the node next rejoins. The ID does not make such a directory
+        # safe, because it still votes without its earlier promises.
         lender = f"{stored.disk}/{stored.directory_id}" if stored.directory_id else stored.disk
         self._requests = OpenRequests(
             f"n{node}",

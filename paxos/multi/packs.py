@@ -3,6 +3,9 @@
 A *submit* is one command for a user's state machine. A ``put`` with several submits is a *pack*.
 They share its session, validation and JSON, which cost far more than a small command itself. A pack
 takes effect at most once, so each of its submits does.
+
+``Replica`` starts each request at once, and so does not pack. A lone submit uses an ordinary
+session.
 """
 
 from binascii import a2b_base64, b2a_base64

@@ -18,6 +18,17 @@ vote. So this module decides when a disk may send one:
 5. Before its ``admit`` leaves, a disk proves that it has room for the state. Otherwise it could
    become a voter and fail at its first checkpoint, which can leave the cluster without a majority.
 
+The probe is an ``admit`` of the original disk, which the store ignores, so it needs no new record
+or message. A process with the number of another running node never applies its probe, as long as
+that node's messages do not reach it.
+
+``rejoin=True`` excludes ``create=True``, because an empty directory does not show whether the
+cluster is new. Requests wait until the admission, because the store refuses writes from a disk
+without a vote.
+
+The costs are that a kill before the admission repeats the catch-up, and that each start of a new
+disk writes a file to prove its room. That room is not reserved, and the state can outgrow it.
+
 docs/internals/protocol-and-storage.md has the argument for the first rule, and what it cannot prevent.
 """
 

@@ -8,6 +8,10 @@ instructions instead, because their bytes depend on which equal strings are the 
 A correct class can fail this check too, if it has a new format or a timestamp in its snapshot. A node
 cannot tell that from a loss. So ``verify_machine`` rejects a class that would stop a node, and an
 operator can overrule the check in ``backup_directory``.
+
+No other check would do. Results cannot confirm a loss, because no command may read the lost part.
+Nor can a second restore, because the lost part is then empty. A comparison with the peers would
+miss a mistake that they all share.
 """
 
 import pickle

@@ -10,6 +10,12 @@ If the route to the leader is not direct, peers relay the commands and send back
 
 Which client gets which result affects safety. The route of a command affects only progress:
 ``election`` says which node is believed to lead, and whether this node should take over.
+
+A peer's command can be late too, because the only node that reaches a majority may have no client.
+So can a command whose client has given up, because clients may have short deadlines.
+
+A node without a vote still forwards commands, and asks its peers for the chosen values if they are
+overdue. It may have missed the end of the epoch, which an idle cluster would never report.
 """
 
 from collections.abc import Iterable, Sequence

@@ -105,6 +105,8 @@ class Configuration:
 
         The caller must not admit a disk again after it was replaced. That disk's sessions are gone,
         so a delayed repeat of one of its writes would run a second time.
+
+        The command needs no space in the store, so that a full store cannot prevent a repair.
         """
         node = command.key
         disk = str(command.value)

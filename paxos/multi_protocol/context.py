@@ -17,6 +17,9 @@ class ScaledSlotCount(int):
     """A ``checkpoint_slot_count`` that the learner raises in proportion to a large state.
 
     The type tells the default from the same number given by a user, which is a strict limit.
+
+    Scaling keeps the work per slot from growing with the state. The cost is a longer start, because
+    the node applies every slot since the checkpoint again.
     """
 
 

@@ -9,6 +9,17 @@ are a node that has never heard of a ballot, and a leader that enters a new epoc
 Two majorities share a node, so a node that could win finds every leader that has a majority.
 ``timeout`` has the rule for the end of a pre-vote. These choices affect only progress: any
 node may run phase 1 at any time ("Paxos Made Simple" §2.4). Phase 1 itself is in ``leader``.
+
+The reasons for the smaller rules:
+
+- A node that is asked starts a pre-vote too, so every route rests on recent round trips. A chain of
+  pre-votes is at most as long as the cluster has nodes, so the cluster falls silent again.
+- A node takes no route that contains itself. Two nodes could otherwise offer each other a route to
+  a dead leader.
+- A node does not wait for a stall if a majority, including itself, is *cut off* from the leader. So
+  a killed leader is replaced in milliseconds, but one flapping link deposes no leader.
+- A node that has never heard of a ballot skips the pre-vote, so that the first election looks as in
+  the paper. The cost is that a node that starts for the first time can depose a leader.
 """
 
 from collections.abc import Iterable

@@ -307,7 +307,8 @@ class Leader:
         """Close an applied slot, and send Commit to the peers that sent its commands.
 
         The other peers get the Commit later, with the next Accept or from the resend timer. If the
-        slot ends the epoch, all peers get the Commit now.
+        slot ends the epoch, all peers get the Commit now. Under load, learning then needs few extra
+        messages.
         """
         if self.queue:
             self._dequeue(command.name for command in decode_batch(value))

@@ -41,7 +41,8 @@ class Limits:
         open_call_count: the number of client calls that wait at one node.
         queued_command_count: the number of commands that wait for a slot at the leader.
         recovery_window_slot_count: how many of the slots that earlier leaders left unfinished may
-            be in phase 2 at once.
+            be in phase 2 at once. All of them must finish before the first answer, and on a disk
+            without a chosen mark they can include every slot since the checkpoint.
         unapplied_vote_count: the number of accepted proposals at which a node that is behind stops
             accepting more. A node can discard a proposal only once it has applied its slot.
         window_bytes: the size of the commands that a node has admitted, and of the slots that the
@@ -84,6 +85,7 @@ class Limits:
         """The size of the values in one Promise.
 
         All peers report at once. On a slow link, a part from each must arrive within a timeout.
+        The cost is a round trip for each part.
         """
         return min(2 * self.batch_bytes, self.message_bytes)
 

@@ -77,7 +77,8 @@ class Store(KeyValueStore):
             self.client_session_count += 1
         result = self.write(command)
         # A refusal is remembered too. Otherwise a repeat could succeed after the client was
-        # told that the write had failed.
+        # told that the write had failed. A key's previous value is not remembered, because deleting
+        # keys must free space in a full store.
         remembered = Result(
             result.status,
             result.revision,

@@ -4,6 +4,9 @@ Names and fields are derived from the classes in ``messages``. Code that encodes
 decodes messages iterates over :data:`FIELDS` and handles each field *type*, so a new
 field needs no change there. Code that must not import the protocol, such as the
 checker, finds the same table in ``paxos.events.messages``.
+
+The cost is that mypy cannot check such converters, and that a new field type needs an entry in
+each. The gRPC codec is written out instead, because it validates each field differently.
 """
 
 import dataclasses

@@ -10,6 +10,10 @@ value and ``own_ballots`` is on, a node that has accepted a proposal starts a ba
 of its own (§2.3). If a value is already chosen, that ballot can choose no other.
 
 With ``Config.quorums``, read "majority" as "phase 2 quorum".
+
+Accepted carries the value, like message 2b in ``Paxos.tla``, so counting needs no other state. A
+ballot that was started only to learn is tried once, and the learner's jittered timer starts the
+next one. So nodes in a minority do not keep pre-empting each other in vain.
 """
 
 from dataclasses import dataclass, replace

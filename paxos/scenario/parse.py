@@ -1,4 +1,9 @@
-"""The parser that turns plain data from YAML or JSON into a validated scenario."""
+"""The parser that turns plain data from YAML or JSON into a validated scenario.
+
+It reports all mistakes at once. To report each only once, it reads a misspelt key as the intended
+one, and assumes that an invalid step defines every name in it. A wrong guess can add or hide an
+error until the next attempt, but never lets an invalid file pass.
+"""
 
 import re
 from collections.abc import Mapping

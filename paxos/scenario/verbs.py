@@ -108,7 +108,21 @@ def _process(
 
 
 def _cut(name: str, does: str, content: Field, template: str, button: Button) -> Verb:
-    """Define a step that cuts links. The cut is named after the step."""
+    """Define a step that cuts links. The cut is named after the step.
+
+    Its argument must be one node or a flat list of nodes, because a live run names the cut after
+    it, as in ``isolate n3``. A new step of this kind needs:
+
+    - a shape like ``ISOLATED`` in ``paxos/scenario/contents.py``, whose ``read`` turns the argument
+      into the groups of nodes that can still communicate, and whose ``write`` does the reverse;
+    - its name in ``LINK_FAULTS`` (``paxos/events/faults.py``), and in ``PARTITION_FAULTS``
+      (``web/log/partitions.js``);
+    - its name beside ``isolate`` in ``web/app/commands.js`` and ``web/words.js``, so that the web UI
+      can heal and label it. No test checks these two.
+
+    The event's ``targets`` are all nodes that lose a link, unless ``_log_cut`` in
+    ``paxos/runner/faults.py`` chooses others.
+    """
     groups = replace(content, model_name="groups")
     fixed = {"fault": name, "name": name}
     return Verb(name, Role.FAULT, does, groups, do.Cut, fixed, template, button, manual=False)

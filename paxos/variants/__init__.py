@@ -7,7 +7,7 @@ container image does not contain it.
 
 ``gallery`` is the registry, and ``variant`` defines the description of a variant. The packages
 ``acceptors``, ``proposers``, ``learners``, ``answers``, ``drivers`` and ``storages`` have one file
-per variant, with its broken code and its description.
+per variant, with its broken code and its description, because students see that file as it is.
 
 Part: the bug finders.
 """

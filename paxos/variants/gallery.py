@@ -1,4 +1,26 @@
-"""The registry of broken variants, grouped by the component that is broken."""
+"""The registry of broken variants, grouped by the component that is broken.
+
+A new variant needs scenarios, besides the steps in ``docs/internals/extending.md``. If it violates
+a safety rule:
+
+1. If it has ``counterexample_bounds``, add it to ``QUICK`` in
+   ``tests/integration/cluster/test_counterexamples.py``. Run that file with ``-k NAME --rewrite``,
+   which writes ``scenarios/broken/NAME-shortest.yaml``.
+2. That counterexample usually ends at the first violated rule, before the harm on which the web UI
+   opens the variant. So also write ``scenarios/broken/NAME-by-hand.yaml``, after the model of
+   ``ignore-accepted-by-hand.yaml``. ``paxos-lab explore --variant NAME --until agreement`` saves
+   suitable steps in its run directory; raise the model's bounds if it finds none.
+3. Check that ``paxos-lab scenario NAME-by-hand --world sim`` shows the harm. If that is not two
+   chosen values, add the variant to ``NOT_TWO_CHOSEN`` in ``tests/browser/learn/test_variants.py``.
+
+If it violates only liveness, follow the entries for ``strict-accept``:
+
+1. Add it to ``NOT_IN_A_TAB`` in ``tests/unit/paxos/sandbox/test_counterexample_branches.py``.
+2. Pair it with a scenario in which it makes no progress, in ``_WITH_VARIANT`` in
+   ``orchestrator/course/assets/stories.py``.
+3. No violation marks its harm. So name the events of the harm and the cause in ``DESCRIBED`` in
+   ``web/log/harm.js``, and write their sentences in ``web/learn/variant_words.js``.
+"""
 
 from difflib import get_close_matches
 from typing import Final

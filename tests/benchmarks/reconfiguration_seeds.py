@@ -1,4 +1,7 @@
-"""Run a range of seeds of the simulation that adds, removes or copies library nodes."""
+"""Run a range of seeds of the simulation that adds, removes or copies library nodes.
+
+python -m tests.benchmarks.reconfiguration_seeds [--copies] --seeds FIRST LAST
+"""
 
 # ruff: noqa: T201
 

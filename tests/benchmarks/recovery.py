@@ -4,6 +4,8 @@ python -m tests.benchmarks.recovery --seeds 0..199
 
 With --rules, each rule of flow control is then switched off in turn, in the seeds in which it has
 made a difference. The exit code is 1 if a seed fails with all rules.
+
+A seed's *outage* is its longest wait of a client at a healthy node.
 """
 
 # ruff: noqa: T201

@@ -2,6 +2,13 @@
 
 python -m tests.benchmarks.store_mistakes raft|multi-paxos [--style NAME] [-- OPTIONS OF THE NODE]
 python -m tests.benchmarks.store_mistakes tutorial
+
+The real parts of `try --kv` run with the nodes in the same process. A node's step takes about 1 ms,
+and its start 80 ms. A power loss drops the records that the node had not synced when it last sent a
+message, as it does for a real program.
+
+The tutorial's store runs without its assertion that a slot has one chosen command, so that only a
+client can see a mistake. The faults were developed with other seeds than 401.
 """
 
 # ruff: noqa: T201

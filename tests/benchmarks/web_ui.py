@@ -1,8 +1,8 @@
 """Benchmark of the web UI in Chromium: opening, panning, zooming, live feeds and memory.
 
-Run it manually: ``python -m tests.benchmarks.web_ui`` prints the tables of
-``docs/explanation/performance.md``. ``--live SECONDS`` sets the duration of each live feed (0
-skips them), ``--sizes`` the run sizes, and ``--rounds`` the repetitions, whose median is printed.
+Run it manually: ``python -m tests.benchmarks.web_ui`` prints the results as tables.
+``--live SECONDS`` sets the duration of each live feed (0 skips them), ``--sizes`` the run sizes,
+and ``--rounds`` the repetitions, whose median is printed.
 Simulated logs are cached in the temporary directory.
 
 Frame intervals depend on the machine's load. The main thread's time per frame depends on it less.

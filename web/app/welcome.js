@@ -1,5 +1,6 @@
 // The welcome screen, which is shown when the URL has no link. It says what Paxos is,
-// plays one simple instance, and offers the tour.
+// plays one simple instance, and offers the tour. The rest of that run stays hidden, because
+// the tour asks questions about it.
 
 /** @import {App} from "../state/app.js" */
 

@@ -3,6 +3,13 @@
 Each instance of the core acts alone. After a restart or a long outage, thousands of them
 want to resend Learn, ask for the outcome or start a ballot at the same moment. This module
 only delays their inputs, as a slow network or a late timer could, so it cannot affect safety.
+
+With this pacing, a node that catches up receives each value at most three times. It can get more
+copies if a resend or a page times out, or if it had already taken part in the instance, because it
+then asks every peer.
+
+The pacing shows in the log. A resend timeout lists as ``reachable`` only the peers whose turn it
+is, and an instance's ``link_up`` can come long after the link did.
 """
 
 from collections.abc import Callable, Iterable, Mapping

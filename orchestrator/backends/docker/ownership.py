@@ -5,6 +5,9 @@ cluster. `make up` therefore creates an owner record: an empty volume whose labe
 directory that created the cluster. The record lasts as long as the disks. The Compose file declares
 the volume, so that `docker compose down -v` removes it. A cluster without these labels, such as
 one from `docker compose up` or from release 0.1.0, can be used by anyone.
+
+The labels are not on a data volume, because Compose offers to recreate a volume whose labels have
+changed, which would erase promises. The cost is that `docker volume prune` can remove the record.
 """
 
 import contextlib

@@ -3,6 +3,9 @@
 Python takes seconds to start in a browser tab and always reaches the same state. So Python is
 started once per version of the core, in Node.js, which every machine with npm has. Tabs then resume
 from a snapshot of that state. If there is no snapshot, the tab starts Python itself.
+
+That needs two undocumented options of Pyodide, each with a fallback. It also needs a wrapper around
+the module's instantiation, because the snapshot is larger than Pyodide's initial memory.
 """
 
 import contextlib

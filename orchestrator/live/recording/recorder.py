@@ -4,6 +4,9 @@ Each part becomes a run directory of its own. A part's ``pieces`` are the ranges
 that it covers. A position in a node's log is a pair of its incarnation (which start of the node it
 is) and a sequence number. A consistent cut is a position for each node such that every event up to
 these positions has its causes there too.
+
+The recorder switches to a new log file at once, and also copies the nodes' events to the old file
+until that is a consistent cut. So no node has to wait.
 """
 
 import contextlib

@@ -3,6 +3,9 @@
 The checker always trails the run, and it rests while the run has no viewer. So its latest verdict
 may be about a small part of the log. A violation is final, but any other result is worth only as
 much as it covers.
+
+It cannot replace the saved verdict. A single-decree one describes only recent instances, and a
+Multi-Paxos one is joined from pieces.
 """
 
 import math

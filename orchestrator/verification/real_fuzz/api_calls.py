@@ -1,4 +1,10 @@
-"""Calls to etcd's API that log every request, reply and status, for the checker."""
+"""Calls to etcd's API that log every request, reply and status, for the checker.
+
+To fuzz a new call, add its reply class here, and draw it in ``api_requests.py``, where
+``may_write`` lists the writes. The checker in ``paxos/checker/multi/api/`` must then know it. Add
+it to ``_OF_NODE`` in ``rules.py`` if the node answers alone, and otherwise to ``reference.py`` and
+``validation.py``.
+"""
 
 import contextlib
 import threading

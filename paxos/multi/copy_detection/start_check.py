@@ -3,6 +3,24 @@
 ``witness`` has the rules, and defines *token*, *position* and *memory*. This module connects them
 to a running node: its disk, its peers and its clock. A peer was *tried* once an attempt to connect
 to it has succeeded or failed.
+
+When a peer connects, the first case that applies decides:
+
+1. Another start of the peer's disk is connected, and was heard in the last 3 s. The node refuses
+   the connection for now, and believes nothing that the peer says. This case is for a copy of an
+   idle node. After a power cut, which closes no connection, it can also delay a correct node for
+   those 3 s.
+2. The peer's starts or its directory's ID contradict this node's memory. The node refuses the
+   connection, and believes nothing that the peer says.
+3. The peer remembers records that this directory lacks. The node stores that refusal, and stops
+   with ``StorageError``.
+4. The peer remembers another directory for this disk, and this node has never voted. The node
+   stores the refusal and stops too, because ``create=True`` was a mistake.
+5. Likewise, but this node has voted. It refuses only the connection, so that a leftover node cannot
+   stop a working cluster.
+
+Changed memories are stored every 5 s, and at once after a peer's new start, a lost connection, a
+refusal and a stop.
 """
 
 import asyncio

@@ -5,6 +5,10 @@
 2. With a key, the rest is mutual TLS.
 3. Each end sends an *introduction*, a JSON object, and checks the other's.
 4. Each end sends its reason to refuse the connection, or an empty text. The listener does so last.
+
+The greeting comes before TLS, because a failed TLS handshake does not tell the listener which node
+has dialed, or whether it has a key. Both ends repeat it inside TLS. The cost is three round trips
+for each connection, besides those of TCP and TLS.
 """
 
 import hashlib

@@ -4,6 +4,8 @@ An address in this node's arguments takes precedence over one that a peer announ
 one in the log. A node uses the log's addresses only if it runs at the address that the log has for
 itself. Otherwise its directory may be a copy, as in a test of a restore, and the log would lead it
 to the original's peers.
+
+A removed node is a peer only while it is connected, which lets it learn of its removal.
 """
 
 from collections.abc import Mapping, Sequence

@@ -7,6 +7,23 @@ source. The sender's side is in ``peer_progress``.
 The node takes the first offer, and keeps that source while its log grows. A snapshot is one
 message, so a slow source looks like a dead one until the snapshot arrives. The node therefore
 replaces its first source soon, at the risk of a second snapshot, and gives later ones much longer.
+
+With the default election timeout, the *short timeout* of the first source is 2 s plus 1 s per
+offered MB, and at most 10 s. The *long timeout* of each later one is 30 s plus 8 s per MB. These
+limits remain:
+
+- A third snapshot is possible if two together outlast the long timeout. That takes a downlink below
+  about 2 Mbit/s, and more than 15 s per snapshot.
+- A source that fails silently delays the node by its timeout.
+- Every peer that is asked still sends up to 4 KiB without an offer. On a downlink of about 100
+  kbit/s, these replies can put the node behind again.
+- The stream of commands must stay below one window per round trip, and the node must apply commands
+  faster than they arrive.
+- The loss of a snapshot, a new connection or a restart of the sender can cost another snapshot. A
+  snapshot below 4 KiB may be repeated.
+- A snapshot holds no results of reads. If it covers the slot of a waiting read, the node sends that
+  read again at a timeout. So a node that keeps needing snapshots may answer later commands first,
+  or never answer that read.
 """
 
 from typing import Final

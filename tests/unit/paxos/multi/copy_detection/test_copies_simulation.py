@@ -144,7 +144,7 @@ def remember_nothing(patch):
 @pytest.mark.parametrize(
     ("plant", "mistake", "rule"),
     [
-        # One for each row of the table in docs/internals/protocol-and-storage.md.
+        # One for each case in the docstring of paxos/multi/copy_detection/start_check.py.
         (accept_a_second_start, mistakes.start_idle_twin, "a second start is refused"),
         (believe_a_peer_that_contradicts_me, mistakes.boot_node_of_a_drill, "no correct node is"),
         (ignore_records_that_i_lack, mistakes.roll_back, "an outdated node"),
