@@ -34,7 +34,7 @@ Three packages check other kinds of input:
 ``shards``     a log that is too long for memory, a few instances at a time;
 ``registers``  the history of a key-value store's clients, for linearizability.
 
-``docs/explanation/checker.md`` states the rules, and ``docs/internals/verification.md`` the edge cases.
+``docs/explanation/checker.md`` states the rules, and ``docs/internals/verification.md`` the design.
 
 Part: the core.
 """

@@ -7,6 +7,9 @@ the same directory, then ``run.json``, and last the references between the logs
 A *writer* is a node or the orchestrator. The *merged log* is one file with the events of all
 writers. An event is numbered by its *incarnation* (one process of a node) and its ``seq`` in that
 incarnation. The orchestrator records which range of these numbers belongs to the run.
+
+One mismatching message is not enough, so that a forged Promise remains a violation. If one file
+mixes runs with the same event IDs, no violation is reported.
 """
 
 import json

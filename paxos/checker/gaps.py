@@ -3,6 +3,20 @@
 A rule may conclude that something did not happen only where no event can be missing.
 A *gap* is a place in a node's log where events are missing. The *manifest* says which events a
 complete log must contain (:mod:`paxos.checker.manifest`).
+
+All rules are unknown if a member's log is absent, has a gap or ends early, if the files contradict
+each other about IDs or the cluster, if the run has not ended, or if no event belongs to a checked
+instance (except in a later part of a live run). These cases make only some rules unknown:
+
+- A node was killed, and neither restarted nor had its disk read: R6, agreement and validity, and R5
+  and R7 if its acceptance is needed.
+- An event may depend on events after the recorded end of another log: R4, R5 or validity.
+- The members are not listed: R4, R5, agreement and validity.
+- A guest's value is chosen: validity.
+
+Without a manifest, each node's log must begin with its first event ever. A killed incarnation
+counts as complete if the node restarts. An incarnation without events is assumed to have done
+nothing, unless a violation would depend on that.
 """
 
 from bisect import insort

@@ -3,6 +3,19 @@
 A rule that such a log cannot confirm gets the result ``not judged``, never ``ok``. Most such
 rules are still applied, because a visible violation is real. Every uncertainty is resolved in
 favour of the implementation under test.
+
+No message is invented, so these are not checked:
+
+- R6 and conformance, because disk events are inferred;
+- any rule for which no relevant message was seen, such as a Learn for R5;
+- all but R1 and R2, if only an acceptor was tested;
+- R1 and R2, if the acceptors were simulated to test a proposer;
+- all but R1 and R3, if a node never sent requests to itself, because it may vote internally.
+
+An Accept that a kill interrupted may or may not count, until a Promise reports it (R2). Only a
+restart proves that a ballot was reused, because requests can be reordered (R3). A node that votes
+internally is assumed to have promised itself with any possible report, and to have accepted when it
+says so (R4, R5, R7).
 """
 
 from typing import Final

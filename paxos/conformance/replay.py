@@ -3,6 +3,11 @@
 A *step* is the core's handling of one input, and its *effects* are the writes, messages, timers
 and replies that the core asks for. An *incarnation* is one process of a node. A *failpoint* is an
 injected crash at a given point within a step.
+
+Only the first departure per instance and incarnation is reported, because the states differ from
+then on. Each armed failpoint excuses the skipped sends of one step, even without ``failpoint_hit``,
+because something else may end the process first. The result is unknown after a gap, or if a run
+begins within an incarnation and has no recorded settings.
 """
 
 from collections import deque

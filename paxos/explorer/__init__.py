@@ -21,7 +21,7 @@
 ``messages``         the model of ``Paxos.tla``, whose state counts are published;
 ``multi``            the model checker for Multi-Paxos.
 
-``docs/how-to/model-check-and-fuzz.md`` describes the model, and ``docs/how-to/model-check-and-fuzz.md`` its use.
+``docs/how-to/model-check-and-fuzz.md`` describes the model and its use.
 
 Part: the bug finders.
 """

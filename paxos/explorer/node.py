@@ -12,6 +12,12 @@ The model omits the following, because no message or record depends on them:
 - ``Status`` and ``Learned``, which only start or stop retransmission of ``Learn`` (any message in
   the set can already be delivered repeatedly);
 - the state fields that only the items above use.
+
+The correct protocol syncs every record except the learned value. So a power loss differs from a
+kill only in that the node may forget what it has learned. Losing a disk and returning as a
+non-voting node uses one crash and one disk fault. Forwarded requests need no action, because a
+client may contact a proposer at any time, and ballots that a node starts without a client are
+omitted.
 """
 
 from collections.abc import Callable, Hashable, Iterable

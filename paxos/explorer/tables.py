@@ -15,6 +15,10 @@ Otherwise each effect is a transition of its own.
 
 A transition that changes nothing gets no row. The tables never assume that a message has no effect:
 they deliver it to the real protocol object and compare the states.
+
+Whole steps reach the same states without pending effects, with two exceptions: a ballot that is
+interrupted before its first effect, which leaves no trace, and a second interruption of a step
+after an unnoticed failed sync, which needs a broken storage.
 """
 
 from collections.abc import Hashable, Iterator, Sequence

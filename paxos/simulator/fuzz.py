@@ -6,6 +6,10 @@ each instance. Every running node must then learn a value in every instance with
 
 A protocol that does nothing violates no safety rule. A ``Tally`` therefore also counts the
 seeds in which each situation in :data:`SOMETIMES` occurred.
+
+With quorum sizes, progress is required only if enough voters remain for both phases. The numbering
+scheme ``ranges`` is safe but not live, so its last clients contact only the owner of the highest
+block.
 """
 
 from collections import Counter

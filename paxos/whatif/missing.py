@@ -6,6 +6,12 @@ rebuild the nodes' state. A sequence of missing events is called a *gap*. The ch
 
 A ``Key`` is an event's position in its own node's log. An event that receives a message refers to
 the send event in its ``cause`` field, which can show that the sender's log is incomplete.
+
+Gaps in stopped nodes and earlier incarnations count, because their messages may still arrive. A
+final partial line that no other event cites is ignored, because nodes log before they act. A node
+without events is assumed to be new, unless ``run.json`` or another event shows that it ran. A log
+that is shorter than ``run.json`` says counts as truncated only if the run has finished or another
+node cites a missing event.
 """
 
 from collections.abc import Iterator, Sequence

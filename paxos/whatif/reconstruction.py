@@ -4,6 +4,9 @@ Memory comes from replaying the logged inputs through the protocol core, so it i
 the log conforms to the core (:mod:`paxos.conformance` reports where it does not). The disk comes
 from the logged writes and syncs. Which nodes are up comes from the orchestrator's events and from
 the nodes' own exit events.
+
+After a crash during a step, the disk is taken from a later restart. Without one, the write is
+assumed to have completed.
 """
 
 from collections.abc import Iterable

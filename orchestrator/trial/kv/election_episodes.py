@@ -4,6 +4,10 @@ Only one bare majority can talk at a time. The next majority shares a single nod
 *pivot*, so everything that was acknowledged must survive in that node. The pivot is never the
 leader: a new leader is elected for each majority, while old leaders keep uncommitted writes and old
 messages wait on their links.
+
+Roles are guessed from the direction of messages. A follower that sends to another follower is taken
+for a candidate, and a node that sends to all others for the leader. A follower that sends to
+another follower as soon as it gets a request is taken for a proposer in a store without a leader.
 """
 
 from orchestrator.trial.kv.lab import Episode, Lab

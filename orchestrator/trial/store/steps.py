@@ -1,4 +1,8 @@
-"""The steps of a simulated run, and their effects. A list of steps is enough to repeat a run."""
+"""The steps of a simulated run, and their effects. A list of steps is enough to repeat a run.
+
+A message is named after the step that sent it. So when shrinking removes a step, the steps that it
+caused go with it.
+"""
 
 import enum
 from dataclasses import dataclass, field

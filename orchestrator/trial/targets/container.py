@@ -2,6 +2,9 @@
 
 A call to a peer travels over that peer's network to a TCP forwarder, from there to the proxy,
 and then to the peer's published port on 127.0.0.1.
+
+A cut disconnects that network at both nodes. Resources are labelled with the orchestrator's
+process, so that trials can run in parallel and remove leftovers.
 """
 
 import contextlib

@@ -1,4 +1,12 @@
-"""One run on a started cluster: faults under load, healing, and the wait for every decision."""
+"""One run on a started cluster: faults under load, healing, and the wait for every decision.
+
+At the end of a Multi-Paxos run, all of these must hold:
+
+- Under lasting faults, each node that is guaranteed progress answers a write.
+- After healing, every node answers a write and applies the last slot.
+- An abandoned lease ends under further requests, but not early, and every open watch catches up.
+- No peer message was rejected.
+"""
 
 import contextlib
 import itertools

@@ -4,6 +4,8 @@ The next part gets the model's store at a recent slot, and the events that conce
 Its check reads these events before its own, so the rules need no state of their own to pass on.
 The slot is that of the oldest checkpoint, because a node that restarts applies the slots after
 its checkpoint again.
+
+Among the events that are passed on, the merged order stands in for happened-before.
 """
 
 from collections import defaultdict

@@ -4,6 +4,8 @@ A slot is an instance of single-decree Paxos whose value is a batch of commands,
 single-decree Paxos apply to its projection unchanged. A projected event keeps the ID of the real
 event that it comes from. The happened-before relation and the gaps of the real log therefore
 apply to projected events too, and the description of a violation cites real events.
+
+A spare, or a disk that does not vote in the slot's epoch, counts as a non-voting node.
 """
 
 from bisect import bisect_left, bisect_right

@@ -3,6 +3,12 @@
 Every member votes in epoch 0. The slot that ends an epoch determines the voters of the next one.
 The slots are checked in ascending order, so the checker has counted the old voters' votes for that
 slot before it relies on the new list.
+
+A full epoch passes its voters on. An epoch's voters are unknown if the log lacks the slot that
+ended the previous epoch, or if that slot violates R5 or agreement, unless ``start.json`` gives
+them. The next ``voters`` command makes them known again. If nothing in the log or in ``start.json``
+shows a spare, all members count as the voters of each epoch that has a ``slot_opened`` or an
+``epoch_started``.
 """
 
 from collections import defaultdict

@@ -1,4 +1,12 @@
-"""R1 (promise kept) and R2 (honest promise): the rules for an acceptor's replies."""
+"""R1 (promise kept) and R2 (honest promise): the rules for an acceptor's replies.
+
+If an acceptor accepts without raising its promise, the violation is its next Promise or Accepted
+for a lower ballot. It is reported under R1, not R6.
+
+A node that lost its disk is non-voting for good, from its first ``node_started`` with ``votes:
+false``, or from the start if ``run.json`` says so. It may forget everything and skip incarnation
+numbers. Its earlier acceptances still count towards a chosen value.
+"""
 
 from collections.abc import Iterable, Mapping
 from typing import Final

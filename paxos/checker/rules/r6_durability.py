@@ -1,4 +1,8 @@
-"""R6 (durable before reply): a reply's content is on disk first and survives a restart."""
+"""R6 (durable before reply): a reply's content is on disk first and survives a restart.
+
+State that was written before the log began is not checked. A ``disk_read`` shows the disk's state
+only while the node stays down, because reading does not sync the data.
+"""
 
 from collections.abc import Iterable, Mapping
 

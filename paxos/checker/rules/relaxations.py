@@ -2,6 +2,9 @@
 
 ``docs/explanation/checker.md`` gives the safety argument for each exception. The model checker
 has the same exceptions in :mod:`paxos.explorer.rules`.
+
+``tests/unit/paxos/checker/test_relaxations_model.py`` verifies that agreement holds under the
+relaxed rules, in all states of three acceptors, three ballots and two values.
 """
 
 from collections.abc import Iterable

@@ -4,6 +4,11 @@
 checks what the node sends and stores, so correct code need not resemble ours.
 ``docs/internals/verification.md`` lists the inputs, and what the rules leave open.
 
+Most searches use 3, 4 or 5 nodes, and the size of a majority is checked up to 9. Ballots include
+equal rounds and the rounds 0, 9, 10 and 1000, and values include the empty one. Messages carry
+equal but not identical objects, as they do on a network. A Promise reports a ballot above its own
+only if the user's acceptor can send such a Promise.
+
 Part: the course.
 """
 

@@ -3,6 +3,9 @@
 Timestamps prove nothing, so the rule adds up the ticks of the node's lease timer that started after
 the node applied the grant or renewal. It reads ``multi_timer_set``, because a node logs that event
 in order with its applied slots. The event of a timer that fires can overtake them during a sync.
+
+So the rule trusts the timer, but not the node's count. An ``expire`` for an outdated stamp is no
+violation, because the store ignores it.
 """
 
 from bisect import bisect_left

@@ -3,6 +3,18 @@
 The *witness* is the order of the commands in the replicated log. If it explains every result and
 respects real time, it proves linearizability. A *late* call is one that this order puts before a
 call that had already been answered when it arrived (see :mod:`paxos.checker.multi.witness`).
+
+Each call that arrives at a node is a separate operation, except that the retries of a write in a
+client's own session count as one. A result whose revision is older than that of an earlier answer
+is a violation, even where the model knows nothing. A renewal makes no revision; it is a violation
+if an earlier answer came from the slot that ended its lease, or from a later one.
+
+A write in a client's own session that seems to take effect before it arrived is not checked if it
+may be a retry of a call that the log lacks: on kept disks, or after too many unanswered calls.
+
+The search is skipped for ranges, queries and commands on leases, and in a log with a ``txn``,
+``revoke`` or ``expire``, whose changes it would miss. The rule is unknown if a wrong result is not
+searched, if the search reaches its limit, or if it finds an order in a later part of a run.
 """
 
 from collections.abc import Callable, Hashable, Iterable

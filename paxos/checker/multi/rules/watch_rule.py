@@ -1,4 +1,8 @@
-"""L6: a watch reports each change of its keys exactly once, in order, and as the model made it."""
+"""L6: a watch reports each change of its keys exactly once, in order, and as the model made it.
+
+A node logs a reply before the client's filters, and does not log a watch's start or end. Those are
+checked only from the clients' own logs, in :mod:`paxos.checker.multi.api`.
+"""
 
 import heapq
 from math import inf

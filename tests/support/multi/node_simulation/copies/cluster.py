@@ -1,4 +1,8 @@
-"""A cluster among copies of its directories. See docs/internals/verification.md."""
+"""A cluster among copies of its directories. See docs/internals/verification.md.
+
+A wrong directory must stop and send no protocol message, and no correct node may be stopped or
+refused.
+"""
 
 import asyncio
 from contextlib import asynccontextmanager

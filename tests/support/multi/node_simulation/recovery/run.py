@@ -1,4 +1,8 @@
-"""A run that checks how soon a cluster of ``Node`` objects serves again. See fuzzer.md."""
+"""A run that checks how soon a cluster of ``Node`` objects serves again.
+
+A run also fails if it sends more than twice the bytes that it needs to. See
+docs/internals/verification.md.
+"""
 
 import asyncio
 import zlib
