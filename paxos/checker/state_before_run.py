@@ -2,6 +2,10 @@
 
 The log lacks that instance's first events. In their place, ``earlier_state`` events give what each
 disk held at the start of the run. The rules take that state as given, and check what follows it.
+
+A disk keeps only its latest vote. So a vote for the same value at a higher ballot counts towards
+the quorum that a learner names. So does a disk that was lost or unreadable, if the ballot may be
+from before the run.
 """
 
 from dataclasses import dataclass, field

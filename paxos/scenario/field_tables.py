@@ -30,7 +30,7 @@ _TYPE_TEXTS: Final = {
     "settings": "[settings](#settings)",
     "steps": "a list of [steps](#steps)",
     "seed": "an integer, at least 0",
-    "recipe": "[`commands` and `limits`](recipes.md#export-as-a-scenario)",
+    "recipe": "[`commands` and `limits`](stored-formats.md#export-as-a-scenario)",
     "record": "the fields below",
 }
 _FIELD_HEADINGS: Final = ("Field", "Type", "Default", "Description")

@@ -1,4 +1,8 @@
-"""The tables of growing numbers in docs/reference/limits.md, compared with the code."""
+"""The table of growing numbers in docs/reference/limits.md, compared with the code.
+
+A number that a busy cluster raises must last for 100 years at ten times a measured rate. The
+tests allow each command ten records, and 100 events at a gRPC node.
+"""
 
 import re
 

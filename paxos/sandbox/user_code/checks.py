@@ -5,6 +5,9 @@ counterexample passes. The checks are the printed rules on every small input, al
 counterexamples, directed tests, and the models and seeds that expose any variant of the same
 handler. The first failure ends the checking.
 
+The directed tests require progress, so that a handler that does nothing fails. The code is never
+compared with the lab's: an acceptor may omit Nacks, and a proposer may skip rounds.
+
 A variant is a deliberately broken implementation, and a story is a bundled scenario.
 """
 

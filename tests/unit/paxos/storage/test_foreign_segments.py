@@ -44,6 +44,6 @@ def test_segment_with_a_checkpoint_or_other_record_numbers_is_refused(difference
 
 
 def test_segment_whose_record_numbers_fit_is_not_detected():
-    """Its records do not name their node. disk-format.md lists this fault as undetectable."""
+    """Its records do not name their node. The manual lists this fault as undetectable."""
     _, recovered = start(with_last_segment_of(disk_of(2)))
     assert recovered.instances[3].accepted.value[0] == "2"
