@@ -1,8 +1,7 @@
 """A web service that gives each name its own ticket number, replicated with paxos.multi.
 
 docs/how-to/replicate-a-service.md shows how to create a cluster of three, and how to run it.
-docs/how-to/operate-a-service.md shows how to change its members.
-docs/how-to/operate-a-service.md shows how to run it on three hosts, back it up and restore it.
+docs/how-to/operate-a-service.md shows how to deploy it, change its members and back it up.
 """
 
 import argparse

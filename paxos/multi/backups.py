@@ -106,7 +106,8 @@ class OriginCheck:
     """The part of the handshake that refuses a peer with another origin.
 
     A disk without data has no origin yet. It takes that of the first peer that has one, so that it
-    cannot pass data between two nodes that would refuse each other.
+    cannot pass data between two nodes that would refuse each other. If that was the wrong peer,
+    restart the node.
     """
 
     def __init__(self, learner: Learner) -> None:

@@ -58,6 +58,8 @@ def check_create_or_rejoin(*, create: bool, rejoin: bool) -> None:
 class Disk:
     """Crash-safe storage for one :class:`Replica`. To restart the replica, close and reopen this.
 
+    A directory that this class creates has mode 700, and its files have mode 600.
+
     Args:
         cluster: the cluster's name, as for :class:`Replica`. Give each new cluster a fresh one.
         create: whether this is the node's first start in a new cluster, which formats a missing or

@@ -75,6 +75,13 @@ class Node:
     """One node of a cluster, which runs during an ``async with`` block.
 
     Call it on the event loop of that block. Other threads use ``asyncio.run_coroutine_threadsafe``.
+    The loop may run in any thread, also after the main thread has returned.
+
+    The end of the block releases the port and the directory. If it is cancelled, it still waits up
+    to 5 s for a sync in progress, which keeps the directory locked until it ends.
+
+    The node keeps running if the process uses up its file descriptors. Until some are free, it
+    cannot open new connections to peers.
 
     If a sync fails, your state machine fails, or an exception such as ``KeyboardInterrupt``
     interrupts the node's work, the node stops and logs an error. Every waiting or later call raises

@@ -307,7 +307,7 @@ def test_library_and_its_examples_need_no_dependencies(python: Path, tmp_path: P
     """The service guides install with ``--no-deps``, and copy the example from this place."""
     (place,) = python.parents[1].glob("lib/python*/site-packages")
     examples = place / "orchestrator/carried/examples"
-    for name in ("replicate-a-service.md", "deploy-a-service.md"):
+    for name in ("replicate-a-service.md", "operate-a-service.md"):
         guide = (CODE / "docs/how-to" / name).read_text("utf-8")
         assert (place / re.findall(r"site-packages/(\S+)", guide)[0]).is_file()
     # Without the site module, only the standard library and the wheel can be imported.

@@ -7,6 +7,8 @@ from tests.support.paths import ROOT
 
 _PAGES = "docs/how-to/replicate-a-service.md", "docs/reference/library.md"
 DOCUMENT = "".join((ROOT / page).read_text(encoding="utf-8") for page in _PAGES)
+SERVICE_GUIDE = DOCUMENT[: DOCUMENT.index("\n## Simulate and check Paxos in Python\n")]
+"""The part of the guide that runs ``examples/tickets.py``."""
 SCRIPTS = re.findall(r"```python\n# (\S+)\n(.*?)```\n(?:\n```text\n(.*?)```)?", DOCUMENT, re.DOTALL)
 """The name, code and expected output of each script."""
 

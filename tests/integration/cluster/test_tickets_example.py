@@ -11,6 +11,7 @@ from contextlib import suppress
 
 import pytest
 
+from tests.support.library_scripts import SERVICE_GUIDE
 from tests.support.multi.library_nodes import reserved_addresses
 from tests.support.watchdog import marked
 
@@ -32,9 +33,8 @@ await_health 1 503
 @pytest.mark.needs("curl")
 def test_guide_prints_its_output_and_a_failed_node_ends_its_process(root, tmp_path):
     """``tests/project/test_installation.py`` covers the guide's installation."""
-    guide = (root / "docs/how-to/replicate-a-service.md").read_text(encoding="utf-8")
-    _install, *steps, stop = re.findall(r"(?s)```sh\n(.*?)```", guide)
-    expected = "".join(re.findall(r"(?s)```text\n(.*?)```", guide))
+    _install, *steps, stop = re.findall(r"(?s)```sh\n(.*?)```", SERVICE_GUIDE)
+    expected = "".join(re.findall(r"(?s)```text\n(.*?)```", SERVICE_GUIDE))
     program = shlex.join([sys.executable, str(root / "examples/tickets.py")])
     with reserved_addresses(6) as addresses:
         peers, ports = " ".join(addresses[:3]), [address.split(":")[1] for address in addresses[3:]]
@@ -63,9 +63,10 @@ def test_guide_prints_its_output_and_a_failed_node_ends_its_process(root, tmp_pa
     assert output == expected + '200\n"votes": true, "connected": \n5\nexit 1\n1\n503\n'
 
 
-def test_repeated_blocks_of_the_guide_never_move_a_disk_into_another(root, tmp_path):
-    guide = (root / "docs/how-to/replicate-a-service.md").read_text(encoding="utf-8")
-    blocks = [block for block in re.findall(r"(?s)```sh\n(.*?)```", guide) if "mv " in block]
+def test_repeated_blocks_of_the_guide_never_move_a_disk_into_another(tmp_path):
+    blocks = [
+        block for block in re.findall(r"(?s)```sh\n(.*?)```", SERVICE_GUIDE) if "mv " in block
+    ]
     without_nodes = """
         data=.
         mkdir n2 && touch n2/first

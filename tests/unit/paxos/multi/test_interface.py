@@ -8,7 +8,7 @@ from typing import Protocol
 import pytest
 
 from paxos import multi
-from tests.support.library_scripts import DOCUMENT, printed
+from tests.support.library_scripts import DOCUMENT, SERVICE_GUIDE, printed
 
 
 def test_public_members_are_documented_and_name_no_private_type():
@@ -60,6 +60,5 @@ def test_example_imports_only_the_public_package(root, name):
 
 
 def test_guide_shows_the_class_of_its_example(root):
-    guide = (root / "docs/how-to/replicate-a-service.md").read_text(encoding="utf-8")
-    (shown,) = re.findall(r"(?s)```python\n(.*?)```", guide)
+    (shown,) = re.findall(r"(?s)```python\n(.*?)```", SERVICE_GUIDE)
     assert f"\n\n{shown}\n\n" in (root / "examples/tickets.py").read_text(encoding="utf-8")
