@@ -29,7 +29,8 @@ without a vote.
 The costs are that a kill before the admission repeats the catch-up, and that each start of a new
 disk writes a file to prove its room. That room is not reserved, and the state can outgrow it.
 
-docs/internals/protocol-and-storage.md has the argument for the first rule, and what it cannot prevent.
+docs/internals/protocol-and-storage.md has the argument for the first rule, and what it cannot
+prevent.
 """
 
 import re

@@ -120,8 +120,8 @@ class Learner:
 
         Args:
             message: the value and the acceptors that accepted it.
-            answer: whether this is the reply to a ``Status``, which needs no
-                acknowledgement.
+            answer: whether this is the reply to a ``Status``, which needs no acknowledgement: no
+                call could carry one, and the sender does not wait for it.
 
         Returns:
             The next state and the effects: ``Persist`` (without a sync) if nothing

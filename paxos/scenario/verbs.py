@@ -117,8 +117,8 @@ def _cut(name: str, does: str, content: Field, template: str, button: Button) ->
       into the groups of nodes that can still communicate, and whose ``write`` does the reverse;
     - its name in ``LINK_FAULTS`` (``paxos/events/faults.py``), and in ``PARTITION_FAULTS``
       (``web/log/partitions.js``);
-    - its name beside ``isolate`` in ``web/app/commands.js`` and ``web/words.js``, so that the web UI
-      can heal and label it. No test checks these two.
+    - its name beside ``isolate`` in ``web/app/commands.js`` and ``web/words.js``, so that the web
+      UI can heal and label it. No test checks these two.
 
     The event's ``targets`` are all nodes that lose a link, unless ``_log_cut`` in
     ``paxos/runner/faults.py`` chooses others.

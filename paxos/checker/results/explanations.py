@@ -74,7 +74,22 @@ KINDS: Final = (
     "ignored",
     "durable",
 )
-"""All kinds of explanation, most informative first. Later kinds are dropped first."""
+"""All kinds of explanation, most informative first. Later kinds are dropped first.
+
+- ``stuck``: which replies a timed-out phase or an unanswered request lacks, and why.
+- ``accept``: which value the Promises allow (R4).
+- ``refusal``: which promise made an acceptor send a Nack (R1).
+- ``chosen``: which acceptors chose the value, and which client proposed it.
+- ``learned``: which quorum accepted the value (R5).
+- ``answer``: why the reply to a client is true (R7).
+- ``nack``: where the higher ballot of a received Nack started (R3).
+- ``ballot``: the node's previous ballot (R3).
+- ``promise``: when the reported value was accepted (R2).
+- ``accepted``: an Accepted that violates R1.
+- ``recovered``: which record the state comes from (R6 b).
+- ``ignored``: why the node ignored a message.
+- ``durable``: which record was synced before a reply (R6 a).
+"""
 
 _KIND_OF_FACT: Final = {
     facts.Refused: "refusal",

@@ -189,7 +189,8 @@ def justified_accept(history: History, on_fact: FactSink | None = None) -> Findi
     proposer had received by then. If there are more than a quorum, it is enough that some
     quorum among them justifies the value. A Promise counts only if its acceptor sent it. The
     event that the Promise names as its cause must match it. If the Promise names no cause, some
-    ``promise_sent`` of the acceptor must match it.
+    ``promise_sent`` of the acceptor must match it. If that part of the acceptor's log is missing,
+    the checker believes the proposer.
 
     If the proposer has no event for a ballot (it is a guest, or its log is missing), the ballot
     is checked against the Promises that acceptors sent to it, regardless of order.

@@ -96,7 +96,7 @@ class Keys:
             self.history.add(changes)
 
     def transact(self, txn: Txn) -> Result:
-        """Run a transaction. It is refused before its first write or never, so needs no rollback."""
+        """Run a transaction. All checks precede its first write, so it needs no rollback."""
         holds = all(map(self._holds, txn.comparisons))
         operations = txn.then if holds else txn.otherwise
         status = Status.OK if holds else Status.MISMATCH

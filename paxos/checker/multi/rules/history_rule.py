@@ -9,6 +9,9 @@ client's own session count as one. A result whose revision is older than that of
 is a violation, even where the model knows nothing. A renewal makes no revision; it is a violation
 if an earlier answer came from the slot that ended its lease, or from a later one.
 
+If a client sends two different writes with the same session and number, both must get the result of
+the write that ran.
+
 A write in a client's own session that seems to take effect before it arrived is not checked if it
 may be a retry of a call that the log lacks: on kept disks, or after too many unanswered calls.
 
