@@ -117,10 +117,12 @@ Inconclusive |
 A part failed. With several files or `--csv`: a file did not pass, for any reason | \
 Time ran out, or a required part was not checked. With `--kv`, also: the store answered too \
 little, or the search reached its limit, in a part other than `kv.elections` |
-| `down` | The cluster has stopped, also if the verdict is unknown | \
-A rule was violated, a fault could not be undone, a node departed from the protocol core, \
-or an error in your classes stopped a node | \
-The log could not be written |
+| `down` | The cluster has stopped. An unknown verdict gives 0 too, except as under 3 | \
+A rule was violated (also in the saved events of a killed daemon), a fault could not be undone, \
+a node departed from the protocol core, or an error in your classes stopped a node | \
+The log could not be written, or [the daemon was killed](../how-to/run-a-cluster.md#the-daemon) \
+and the verdict is unknown. The latter gives 0 if the run had no request or fault, or if `down` \
+also ends a newer run |
 | Live cluster commands | Done. For a proposal: a value was chosen, possibly another client's | \
 The wait timed out, or a request or its comparison failed | \
 The request got no answer, and may still take effect |
