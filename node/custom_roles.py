@@ -180,7 +180,7 @@ def _run(path: Path, source: str, check_source: SourceCheck | None) -> ModuleTyp
 
 
 def _no_class(path: Path, source: str) -> BadClass:
-    advice = "See docs/how-to/replicate-a-service.md for an example."
+    advice = "See docs/how-to/test-your-implementation.md for an example."
     if _SERVER.search(source):
         advice = f"It looks like a server: paxos-lab try -- python {os.path.relpath(path)}"
     return BadClass(f"{path.name} has no subclass of paxos.Acceptor, Proposer or Learner. {advice}")

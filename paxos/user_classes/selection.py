@@ -50,7 +50,7 @@ def override_problem(user_class: type, role: str, text: str) -> tuple[Any, str] 
         return user_class, (
             f"{user_class.__name__} overrides nothing in {base.__name__}, "
             "so only the built-in code would be tested. "
-            "See docs/how-to/replicate-a-service.md for an example."
+            "See docs/how-to/test-your-implementation.md for an example."
         )
     return None
 
