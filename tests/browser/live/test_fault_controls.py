@@ -119,6 +119,9 @@ def test_live_each_button_posts_its_step_and_the_log_records_it(
     if fault.name == "heal one":
         # Live every cut has a name of its own.
         assert posted == {"heal": ["cut n1-n3"]}
+    elif "failpoint" in fault.step:
+        # The page names the instance that it shows, once an earlier case has proposed a value.
+        assert posted in (fault.step, {"failpoint": {**fault.step["failpoint"], "instance": "1"}})
     else:
         assert posted == fault.step
     done(tab)
