@@ -201,8 +201,7 @@ class TestCommands:
     def test_liveness_variant_reports_never_chosen(self) -> None:
         result = CliRunner().invoke(app, ["variant", "strict-accept"])
         assert result.exit_code == 0
-        assert "chosen     a value can be chosen" in result.output
-        assert "never" in result.output
+        assert "chosen     never       A value can be chosen" in result.output
 
 
 class TestDescriptions:
