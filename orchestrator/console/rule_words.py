@@ -35,13 +35,13 @@ RULE_WORDS: Final = {
         ("1a", "2a"),
     ),
     "R4": RuleWords(
-        "An Accept obeys a majority's Promises",
+        "An Accept obeys a quorum's Promises",
         "a proposer sent an Accept that its Promises did not allow",
         ("2a",),
     ),
     "R5": RuleWords(
         "A node learns only a chosen value",
-        "a node learned a value without a majority that had accepted it",
+        "a node learned a value without a quorum that had accepted it",
         ("Learn",),
     ),
     "R6": RuleWords(

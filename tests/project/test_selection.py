@@ -44,7 +44,7 @@ def imported(tmp_path_factory):
     return count
 
 
-def test_three_ci_runs_take_every_file(imported):
+def test_two_ci_runs_take_every_file(imported):
     every_run = imported("test") + imported("test-share", "SHARE=always")
     shares = {share: imported("test-share", f"SHARE={share}") for share in selection.SHARES}
     assert sum(shares.values(), every_run) == imported("test-all") == EVERY_FILE

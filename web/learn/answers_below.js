@@ -7,12 +7,15 @@ export const LAST_OPEN_ANSWER = '.guess[aria-disabled="false"]:last-of-type';
 const TOLERANCE_PX = 2;
 
 /** Whether an answer to the open question is partly or wholly hidden below the buttons. */
-export function areAnswersBelow() {
+function areAnswersBelow() {
   const answer = document.querySelector(LAST_OPEN_ANSWER);
   const buttons = document.querySelector(".guide > .guide-ways");
   if (answer === null || buttons === null) return false;
   return answer.getBoundingClientRect().bottom > buttons.getBoundingClientRect().top + TOLERANCE_PX;
 }
+
+/** Whether the button's label offers to scroll. A translator can move the answers without a render. */
+export const offersScroll = () => document.querySelector(".guide[data-answers-below]") !== null;
 
 /** Call this after each render. It marks the guide directly, so that no frame has the wrong label. */
 export function markAnswersBelow() {

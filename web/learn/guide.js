@@ -8,7 +8,7 @@
 import { violationsUpTo } from "../log/timeline.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { CHALLENGES } from "../state/challenges.js";
-import { LAST_OPEN_ANSWER, areAnswersBelow } from "./answers_below.js";
+import { LAST_OPEN_ANSWER, offersScroll } from "./answers_below.js";
 import { durable } from "./figure.js";
 import { skippedTerms } from "./glossary.js";
 import { leadsToWriting, lessonAfter, placeIndex, placesOf, stepsOf } from "../lessons/guides.js";
@@ -247,7 +247,7 @@ function forwardButton(app, acts, here) {
 
 /** Show the button that skips an open question, once its answers are in view. @param {Acts} acts */
 function skipButton(acts) {
-  const press = () => (areAnswersBelow() ? scrollToPart(LAST_OPEN_ANSWER) : acts.update((now) => predicted(now, -1)));
+  const press = () => (offersScroll() ? scrollToPart(LAST_OPEN_ANSWER) : acts.update((now) => predicted(now, -1)));
   return html`<button data-action="skip-question" @click=${press}>
     <span class="to-answers">${words.toAnswers} ↓</span><span class="show-answer">${words.show}</span>
   </button>`;
