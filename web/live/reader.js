@@ -45,7 +45,7 @@ function metaOf({ live: { watched, info, before } }) {
     members,
     world,
     ...(classes ? { classes } : {}),
-    before,
+    ...(before ? { before } : {}),
     title: watched ? scenarioTexts.title(watched.scenario, watched.title) : texts.title(world, members),
   };
 }

@@ -158,7 +158,7 @@ const MEMBER = /^n[1-9][0-9]{0,15}$/;
 export function runTable(files) {
   const table = companion(files, TABLE);
   if (membersOf(table).some((one) => typeof one !== "string" || !MEMBER.test(one))) throw new LogError(words.oddMembers(TABLE));
-  if ((table?.before ?? null) !== null && !isValidBefore(table.before)) throw new LogError(words.oddBefore(TABLE));
+  if (table?.before !== undefined && !isValidBefore(table.before)) throw new LogError(words.oddBefore(TABLE));
   return table;
 }
 

@@ -45,7 +45,10 @@ def test_outside_the_clone_it_names_the_program_as_the_shell_finds_it(
         ),
         ("`.venv/bin/paxos-lab status`", "`paxos-lab status`"),
         ("`make setup-dev`", f"`make -C {shlex.quote(str(ROOT))} setup-dev`"),
-        ("See docs/how-to/model-check-and-fuzz.md.", f"See {ROOT}/docs/how-to/model-check-and-fuzz.md."),
+        (
+            "See docs/how-to/model-check-and-fuzz.md.",
+            f"See {ROOT}/docs/how-to/model-check-and-fuzz.md.",
+        ),
         ("'cfg' is 'run SEED=42 FORCE=0'", "'cfg' is 'run SEED=42 FORCE=0'"),
     ],
 )
