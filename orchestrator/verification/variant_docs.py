@@ -37,7 +37,7 @@ paxos-lab variants
 
 Each variant is a file under `paxos/variants/`. Its row names the rule of Paxos that it contradicts, and the first rule that [the checker](../explanation/checker.md#the-rules) reports, or liveness.
 
-`paxos-lab variant NAME` also quotes the clause, and says where the bug occurred or is taught. It prints the smallest [models](../how-to/model-check-and-fuzz.md) that expose the bug and the lengths of their counterexamples. In the node model, an input with all its effects is one step, and so is a crash. The message-set model has no disk, so a variant that forgets state at a restart violates another rule there than in a log. `paxos-lab fuzz` finds each bug within seeds 1 to {seeds}."""
+`paxos-lab variant NAME` also quotes the clause, and says where the bug occurred or is taught. It prints the smallest [models](../how-to/model-check-and-fuzz.md#the-model-checker) that expose the bug and the lengths of their counterexamples. In the node model, an input with all its effects is one step, and so is a crash. The message-set model has no disk, so a variant that forgets state at a restart violates another rule there than in a log. `paxos-lab fuzz` finds each bug within seeds 1 to {seeds}."""
 
 
 def diff(variant: Variant) -> list[str]:

@@ -331,7 +331,7 @@ UNUSABLE = {
     ),
     "line 5: Mine overrides nothing": HEAD + "class Mine(Acceptor): ...",
     "line 7: the file has a syntax error": preparing("if"),
-    "has no subclass .* docs/how-to/replicate-a-service.md": "import paxos",
+    "has no subclass .* docs/how-to/test-your-implementation.md": "import paxos",
     "paxos-lab try -- python .*mine.py": "import os\nos.environ['PAXOS_LISTEN']",
     "several acceptors: Mine .*line 5.* Two .*line 9": preparing("") + "class Two(Acceptor): ...",
     "line 1: .*No module named 'absent'": "import absent",
