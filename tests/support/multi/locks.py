@@ -124,6 +124,10 @@ class Etcdctl(contextlib.ExitStack):
         """Return the entries with a prefix, in etcd's JSON."""
         return json.loads("".join(self.run("get", "--prefix", prefix, "-w", "json"))).get("kvs", [])
 
+    def revision(self):
+        """Return the store's current revision."""
+        return json.loads("".join(self.run("get", "any", "-w", "json")))["header"]["revision"]
+
     def wait_for_keys(self, prefix, count):
         """Wait until a prefix has so many keys."""
         deadline_s = time.monotonic() + PATIENCE_S
@@ -139,8 +143,10 @@ def show_locks_under_faults(etcdctl, command, leader, faults=tuple(FAULTS)):
         leader: returns the name of the cluster's leader.
         faults: the keys of ``FAULTS`` to inject. Each lasts longer than a lock's lease.
     """
+    # The cluster may have been used, and then it no longer keeps its first revisions.
+    watch_words = ("watch", "--prefix", "config/", f"--rev={etcdctl.revision() + 1}", "-w=json")
     # etcdctl picks a node at random, so with several watches a fault is likely to hit one.
-    watches = [etcdctl.start("watch", "--prefix", "config/", "--rev=2", "-w=json") for _ in "abcd"]
+    watches = [etcdctl.start(*watch_words) for _ in "abcd"]
     leases = {}
 
     def put_leased(key, ttl_s):
